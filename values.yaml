@@ -24,7 +24,7 @@ commonAnnotations: {}
 
 # The Fabric release to run.
 fabric:
-  # A patch release (`2.5.16`) or a release line (`2.5`, its newest patch). Empty: chosen from your configtx.yaml (`fabkube explain versions`).
+  # A patch release (`2.5.16`) or a release line (`2.5`, which means 2.5.16). Empty: chosen from your configtx.yaml (`fabkube explain versions`).
   version: ""
 
 # The host names that nodes use to connect to each other: `service` (DNS names of their Services) or `domain` (the hosts in your files).

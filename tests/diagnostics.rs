@@ -169,6 +169,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::RemovalNeedsApply, "changes the lock file"),
     (Code::UnusableBlock, "needs an earlier run"),
     (Code::InputFileGone, "needs an earlier run"),
+    (Code::ExpiredCaInChannel, "needs a later day"),
 ];
 
 fn main() -> ExitCode {

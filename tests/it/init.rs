@@ -114,7 +114,7 @@ fn global_options_are_saved_or_refused() {
 #[test]
 fn the_release_of_fabric_is_pinned() {
     for (options, release) in [
-        ("", "2.5.16"),
+        ("", "2.5.17"),
         ("--consensus bft", "3.1.5"),
         ("--fabric-version 3.1", "3.1.5"),
     ] {

@@ -1,6 +1,7 @@
 //! Renewals by date: what is due, what is skipped, and years of a daily schedule.
 
 use crate::support::{Project, Ran, read, root, words};
+use fabkube_crypto::Certificate;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -50,6 +51,14 @@ impl Calendar {
                 (name, row["daysLeft"].as_i64().unwrap())
             })
             .collect()
+    }
+
+    /// The day on which the signing certificate of a user or an orderer starts.
+    fn start_day(&self, holder_dir: &str) -> i64 {
+        let dir = format!("crypto-config/ordererOrganizations/example.com/{holder_dir}");
+        let files = self.project.tree(&format!("{dir}/msp/signcerts"));
+        let certificate = Certificate::parse(files.values().next().unwrap()).unwrap();
+        (certificate.not_before.unix_timestamp() - FIRST_DAY + 3600).div_euclid(SECONDS_PER_DAY)
     }
 
     /// Runs the renewal that a message suggests.
@@ -129,6 +138,93 @@ fn one_message_with_one_command_covers_all_that_end() {
         calendar.follow_help(&report);
         calendar.run(CHECK).ok();
     }
+}
+
+const ADMIN: &str = "users/Admin@example.com";
+const ORDERER: &str = "orderers/orderer0.example.com";
+const CAS: &str = "--ca ca.example.com --ca tlsca.example.com";
+
+#[test]
+fn certificates_start_before_the_end_of_an_expired_ca_and_are_not_due() {
+    for (lifetime, day, days_left) in [("7d", 3651, 31), ("90d", 3651, 90), ("90d", 4000, 180)] {
+        let mut calendar = Calendar::rendered(lifetime);
+        calendar.day = day;
+        calendar.follow_help(&calendar.run(CHECK).wrong().stdout);
+        assert_eq!(
+            [ADMIN, ORDERER].map(|dir| calendar.start_day(dir)),
+            [3620; 2]
+        );
+        assert_eq!(calendar.days_left()["orderer0.example.com tls"], days_left);
+        calendar.run("crypto list --due").ok();
+
+        // The channels have got the renewed CA meanwhile.
+        calendar.day += days_left - 1;
+        calendar.run(RENEW).ok();
+        assert_eq!(calendar.start_day(ORDERER), calendar.day);
+    }
+}
+
+#[test]
+fn certificates_also_start_earlier_if_their_ca_was_renewed_before_them() {
+    let mut calendar = Calendar::rendered("10y");
+    calendar.day = 3660;
+    calendar.run(&format!("crypto renew {CAS}")).ok();
+    calendar.day = 3661;
+    calendar.run(RENEW).wrong();
+    assert_eq!(calendar.start_day(ADMIN), 3620);
+
+    // `apply` advises the second command for the result of the first.
+    calendar.run("crypto renew --org Orderer").ok();
+    assert_eq!(calendar.start_day(ADMIN), 3661);
+    calendar
+        .run(&format!("crypto renew {CAS} --org OrdererMSP"))
+        .ok();
+    assert_eq!(calendar.start_day(ADMIN), 3620);
+}
+
+#[test]
+fn several_orderers_get_a_time_shift_into_the_last_days_of_their_ca() {
+    for (orderers, needs_shift) in [(1, false), (3, true)] {
+        let mut calendar = Calendar::new(&format!("--orderers {orderers}"), "10y");
+        calendar.run("render").ok();
+        calendar.day = 3660;
+        let report = calendar.run(CHECK).wrong().stdout;
+        // Ten days since the CA's end, and half of the 30 days before it.
+        assert_eq!(report.contains("TimeShift: 600h"), needs_shift, "{report}");
+
+        calendar.follow_help(&report);
+        if let Some(line) = report.lines().find(|line| line.contains("TimeShift")) {
+            calendar.project.append("values.yaml", line.trim());
+        }
+        calendar.run(CHECK).ok();
+    }
+}
+
+#[test]
+fn an_expired_tls_ca_is_not_renewed_for_a_fabric_that_could_not_start_again() {
+    let mut calendar = Calendar::rendered("10y");
+    calendar.day = 3660;
+    let before = calendar.project.tree("crypto-config");
+    let report = calendar.run("crypto verify --fabric-version 2.4.2").wrong();
+    assert_contains!(report.stderr, "restart no node");
+
+    let renewal = format!("crypto renew {CAS} --fabric-version");
+    let refusal = calendar.run(&format!("{renewal} 2.4.2")).wrong().stderr;
+    assert_contains!(refusal, "FK1322");
+    assert_contains!(refusal, "2.4.9");
+    assert_eq!(calendar.project.tree("crypto-config"), before);
+    calendar.run(&format!("{renewal} 2.4.9")).ok();
+}
+
+#[test]
+fn a_shorter_lifetime_says_nothing_of_new_cas() {
+    let calendar = Calendar::rendered("10y");
+    calendar.project.replace("values.yaml", "10y", "90d");
+    assert_lacks!(
+        calendar.run("crypto renew --expiring 11y").ok().stderr,
+        "FK"
+    );
+    assert_eq!(calendar.days_left()["peer0.org1.example.com tls"], 89);
 }
 
 #[test]

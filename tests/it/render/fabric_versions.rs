@@ -112,3 +112,34 @@ fn each_release_gets_the_pause_between_attempts_in_the_form_that_it_reads() {
         assert_contains!(config, &format!("reConnectBackoffThreshold: {pause}\n"));
     }
 }
+
+#[test]
+fn block_streams_are_unlimited_only_if_the_image_is_known_to_have_the_limit() {
+    let digest = format!("sha256:{}", "0a".repeat(32));
+    let pinned_by_digest = format!("orderer: {{image: {{digest: '{digest}'}}}}");
+    let pinned_by_tag = format!("orderer: {{image: {{tag: '3.1.6@{digest}'}}}}");
+    let patched = "patches: [{target: {kind: StatefulSet}, patch: [{op: replace, path: \
+                   /spec/template/spec/containers/0/image, value: 'own:1'}]}]";
+    let own_limit = "orderer: {config: {general: {limits: {concurrency: {deliverservice: 500}}}}}";
+    let project = Project::sample_with_stores();
+    for (version, values, is_unlimited) in [
+        ("3.1.6", "{}", true),
+        ("3.1.99", "{}", true),
+        ("3.1", "orderer: {image: {tag: 3.1.6}}", true),
+        ("3.1", "{}", false),
+        ("2.5.17", "{}", false),
+        ("3.1.6", "orderer: {image: {tag: 3.1.5}}", false),
+        ("3.1.6", "orderer: {image: {tag: '3.1'}}", false),
+        ("3.1.6", "orderer: {image: {tag: latest}}", false),
+        ("3.1.6", &pinned_by_digest, false),
+        ("3.1.6", &pinned_by_tag, false),
+        ("3.1.6", patched, false),
+        ("3.1.6", own_limit, false),
+    ] {
+        project.write("own.yaml", values);
+        let options = format!("-f own.yaml --fabric-version {version} -s orderer/*");
+        let manifests = project.stdout(&format!("render {options}"));
+        let has_setting = manifests.to_lowercase().contains("deliverservice: -1");
+        assert_eq!(has_setting, is_unlimited, "{version}: {values}");
+    }
+}

@@ -8,6 +8,7 @@ mod consenters;
 mod control;
 mod deleted_claims;
 mod digests;
+mod expired_cas;
 mod hosts;
 mod job_rules;
 mod keys;
