@@ -108,8 +108,8 @@ pub enum Endorsement {
 /// The peers' plugins for endorsement and validation, if they are not Fabric's own.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ChaincodePlugins {
-    pub endorsement: Option<String>,
-    pub validation: Option<String>,
+    pub endorsement: Option<Spanned<String>>,
+    pub validation: Option<Spanned<String>>,
 }
 
 impl ChaincodePlugins {
@@ -117,14 +117,14 @@ impl ChaincodePlugins {
     pub fn endorsement_or_default(&self) -> &str {
         self.endorsement
             .as_deref()
-            .unwrap_or(DEFAULT_ENDORSEMENT_PLUGIN)
+            .map_or(DEFAULT_ENDORSEMENT_PLUGIN, String::as_str)
     }
 
     /// The name of the validation plugin; Fabric's own if none is set.
     pub fn validation_or_default(&self) -> &str {
         self.validation
             .as_deref()
-            .unwrap_or(DEFAULT_VALIDATION_PLUGIN)
+            .map_or(DEFAULT_VALIDATION_PLUGIN, String::as_str)
     }
 }
 

@@ -47,7 +47,7 @@ impl ChaincodeReader<'_> {
 
     /// Returns the name of an endorsement or validation plugin, and reports special characters in
     /// it: flows pass the name in a line of fields, and look for it in JSON.
-    pub(super) fn read_plugin_name(&self, name: &Spanned<String>) -> String {
+    pub(super) fn read_plugin_name(&self, name: &Spanned<String>) -> Spanned<String> {
         let is_valid = name
             .chars()
             .all(|c| c.is_alphanumeric() || "-_.".contains(c));
@@ -58,7 +58,7 @@ impl ChaincodeReader<'_> {
             self.cx
                 .report_at(Code::InvalidChaincodeName, &name.place, message, help);
         }
-        name.value.clone()
+        name.clone()
     }
 
     /// Whether the servers of an earlier chaincode or version have the same name in Kubernetes.

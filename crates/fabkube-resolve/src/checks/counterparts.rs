@@ -11,11 +11,9 @@ use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Place, Problem, advice, command};
 use fabkube_network::fabric::units::format_go_duration;
 use fabkube_network::{
-    Chaincode, ChaincodeChannel, Network, Node, Org, Overrides, PackageContent, Role, StateDatabase,
+    Chaincode, Network, Node, Org, Overrides, PackageContent, Role, StateDatabase,
 };
-use fabric_proto::names::{
-    DEFAULT_ENDORSEMENT_PLUGIN, DEFAULT_VALIDATION_PLUGIN, LIFECYCLE_CHAINCODE,
-};
+use fabric_proto::names::LIFECYCLE_CHAINCODE;
 
 /// Warns of Fabric settings of nodes that contradict each other or the rest of the network.
 /// Messages name settings and not nodes, so that each mistake is reported once.
@@ -44,7 +42,8 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
     for chaincode in &network.chaincodes {
         for install in &chaincode.installs {
             for peer in network.org(install.org).peers() {
-                check_chaincode(cx, chaincode, &install.content, peer);
+                check_builder(cx, chaincode, &install.content, &peer.overrides);
+                check_indexes(cx, chaincode, &install.content, peer);
             }
         }
     }
@@ -337,18 +336,6 @@ fn check_topic_replication(cx: &Context<'_>, network: &Network, overrides: &Over
     }
 }
 
-/// Warns if a peer lacks what a chaincode that it installs needs: its builder, its plugins, or
-/// CouchDB for its indexes.
-fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &PackageContent, peer: &Node) {
-    check_builder(cx, chaincode, content, &peer.overrides);
-    for channel in &chaincode.channels {
-        if channel.orgs.contains(&peer.id.org()) {
-            check_plugins(cx, chaincode, channel, &peer.overrides);
-        }
-    }
-    check_indexes(cx, chaincode, content, peer);
-}
-
 fn check_builder(
     cx: &Context<'_>,
     chaincode: &Chaincode,
@@ -375,47 +362,6 @@ fn check_builder(
             command::fabkube("render")
         );
         warn_of_contradiction(cx, overrides.places(&[BUILDERS_KEY]), &message, help);
-    }
-}
-
-fn check_plugins(
-    cx: &Context<'_>,
-    chaincode: &Chaincode,
-    channel: &ChaincodeChannel,
-    overrides: &Overrides,
-) {
-    let plugins = [
-        (
-            &channel.plugins.endorsement,
-            "endorsers",
-            DEFAULT_ENDORSEMENT_PLUGIN,
-        ),
-        (
-            &channel.plugins.validation,
-            "validators",
-            DEFAULT_VALIDATION_PLUGIN,
-        ),
-    ];
-    for (plugin, section, default_plugin) in plugins {
-        let Some(plugin) = plugin else {
-            continue;
-        };
-        if plugin == default_plugin {
-            continue;
-        }
-
-        let library_key = format!("peer.handlers.{section}.{plugin}.library");
-        let name_key = format!("peer.handlers.{section}.{plugin}.name");
-        let is_configured =
-            overrides.get(&library_key).is_some() || overrides.get(&name_key).is_some();
-        if !is_configured {
-            let message = format!(
-                "the chaincode `{}` needs the plugin `{plugin}`, which not all of its peers have",
-                chaincode.name
-            );
-            let help = help_to_set(Role::Peer, &library_key, "PATH");
-            cx.report_at(Code::ContradictorySetting, &chaincode.place, message, help);
-        }
     }
 }
 

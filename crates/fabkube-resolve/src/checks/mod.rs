@@ -8,6 +8,7 @@ mod hosts;
 mod no_effect;
 mod ordering;
 mod orgs;
+mod plugins;
 mod sizes;
 mod state_databases;
 mod unique_names;
@@ -59,6 +60,7 @@ pub(super) fn run(
         sizes::check(cx, network);
         block_streams::check_limit(cx, network);
         counterparts::check(cx, network);
+        plugins::check(cx, network);
         state_databases::check(cx, network);
         collections::check(cx, network);
         consortium::check(cx, network);
