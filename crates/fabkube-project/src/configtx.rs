@@ -2,7 +2,7 @@
 //! it. Fields: fabric `internal/configtxgen/genesisconfig/config.go`. Sizes and durations stay text
 //! here.
 
-use fabkube_yaml::{OrderedMap, Spanned};
+use fabkube_yaml::{OrderedMap, Spanned, YamlContent, YamlNode};
 use serde::Deserialize;
 
 /// The content of configtx.yaml. Only `Profiles` has an effect; the other sections exist for YAML
@@ -28,7 +28,7 @@ pub struct Profile {
     pub application: Option<Spanned<Application>>,
     pub orderer: Option<Spanned<OrdererSection>>,
     pub consortiums: Option<OrderedMap<ConsortiumEntry>>,
-    pub capabilities: Option<OrderedMap<bool>>,
+    pub capabilities: Option<Spanned<OrderedMap<bool>>>,
     pub policies: Option<OrderedMap<PolicySpec>>,
 }
 
@@ -80,7 +80,7 @@ pub struct AnchorPeerEntry {
 #[serde(default, rename_all = "PascalCase")]
 pub struct Application {
     pub organizations: Vec<Spanned<OrganizationEntry>>,
-    pub capabilities: Option<OrderedMap<bool>>,
+    pub capabilities: Option<Spanned<OrderedMap<bool>>>,
     pub policies: Option<OrderedMap<PolicySpec>>,
     /// The path of the policy that guards each resource, by resource name.
     #[serde(rename = "ACLs")]
@@ -110,7 +110,7 @@ pub struct OrdererSection {
     pub smart_bft: Option<Spanned<SmartBft>>,
     pub organizations: Vec<Spanned<OrganizationEntry>>,
     pub max_channels: Option<Spanned<String>>,
-    pub capabilities: Option<OrderedMap<bool>>,
+    pub capabilities: Option<Spanned<OrderedMap<bool>>>,
     pub policies: Option<OrderedMap<PolicySpec>>,
 }
 
@@ -280,8 +280,24 @@ impl Profile {
     }
 }
 
+/// Gives each map of `Capabilities` the place of its key. An alias has the place of its anchor,
+/// which would not show the section that uses it.
+pub(crate) fn locate_capabilities(node: &mut YamlNode) {
+    let YamlContent::Mapping(entries) = &mut node.content else {
+        return;
+    };
+    for (key, value) in entries {
+        let name = key.text().unwrap_or_default();
+        if name.eq_ignore_ascii_case("Capabilities") && !value.entries().is_empty() {
+            value.place = key.place.clone();
+        }
+        locate_capabilities(value);
+    }
+}
+
 impl ConfigTx {
-    fn profiles_and_channel_defaults(&self) -> impl Iterator<Item = &Profile> {
+    /// All profiles of the file, and its `Channel` section.
+    pub fn profiles_and_channel_defaults(&self) -> impl Iterator<Item = &Profile> {
         self.profiles
             .iter()
             .map(|(_, profile)| &profile.value)

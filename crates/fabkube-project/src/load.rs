@@ -1,7 +1,7 @@
 //! Loads crypto-config.yaml, configtx.yaml, network.yaml and values.yaml, and applies the command
 //! line. Finds the problems of all files in one run.
 
-use crate::configtx::ConfigTx;
+use crate::configtx::{ConfigTx, locate_capabilities};
 use crate::crypto_config::CryptoConfig;
 use crate::network_file::{ChannelEntry, NetworkFile};
 use crate::network_overrides::{NetworkOverrides, NetworkValues};
@@ -239,7 +239,8 @@ fn read_configtx(
         dialect,
         ..CONFIGTXGEN_RULES
     };
-    let merged_tree = tree.apply_merges(dialect, problems);
+    let mut merged_tree = tree.apply_merges(dialect, problems);
+    locate_capabilities(&mut merged_tree);
     let content: ConfigTx = fabkube_yaml::read(&merged_tree, rules, problems)?;
     Some(ConfigTxFile {
         content,

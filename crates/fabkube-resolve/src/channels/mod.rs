@@ -2,6 +2,7 @@
 //! Nothing is encoded here.
 
 mod bft;
+mod capabilities;
 mod clusters;
 mod consensus;
 mod consenters;

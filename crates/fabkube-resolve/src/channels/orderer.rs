@@ -36,8 +36,11 @@ impl ProfileReader<'_> {
             batch_timeout: read_batch_timeout(self.cx, section),
             batch_size: read_batch_size(self.cx, section),
             max_channels: read_number_or_zero(self.cx, section.max_channels.as_ref()),
-            capabilities: self
-                .read_capabilities(CapabilityLevel::Orderer, section.capabilities.as_ref()),
+            capabilities: self.read_capabilities(
+                CapabilityLevel::Orderer,
+                section.capabilities.as_ref(),
+                &section.place,
+            ),
             policies: self.read_policies(
                 section.policies.as_ref(),
                 &group_description,

@@ -6,7 +6,7 @@ use super::policies::PolicyOwner;
 use super::{ProfileReader, keys};
 use crate::channel_selection::SelectedChannel;
 use fabkube_diagnostics::words::list_names_or_fallback;
-use fabkube_diagnostics::{Code, Place, Problem, advice};
+use fabkube_diagnostics::{Code, Place, Problem};
 use fabkube_network::fabric::versions::{self, CapabilityLevel};
 use fabkube_network::{
     Acl, ApplicationConfig, Capabilities, Channel, ChannelConfig, Consortium, CreatedBy, MemberOrg,
@@ -34,8 +34,11 @@ impl ProfileReader<'_> {
 
         let checkpoint = self.cx.problem_checkpoint();
         self.check_orderer_support(selected_channel);
-        let capabilities =
-            self.read_capabilities(CapabilityLevel::Channel, profile.capabilities.as_ref());
+        let capabilities = self.read_capabilities(
+            CapabilityLevel::Channel,
+            profile.capabilities.as_ref(),
+            &profile.place,
+        );
         let policies = self.read_policies(
             profile.policies.as_ref(),
             &group_description,
@@ -222,6 +225,7 @@ impl ProfileReader<'_> {
         let capabilities = self.read_capabilities(
             CapabilityLevel::Application,
             application.capabilities.as_ref(),
+            &application.place,
         );
         let policies = self.read_policies(
             application.policies.as_ref(),
@@ -287,43 +291,6 @@ impl ProfileReader<'_> {
                 policy_ref: policy.value.clone(),
             })
             .collect()
-    }
-
-    /// The enabled capabilities of one section; `None` if the section lists none. Reports those
-    /// that the Fabric version does not have.
-    pub(super) fn read_capabilities(
-        &self,
-        level: CapabilityLevel,
-        flags: Option<&OrderedMap<bool>>,
-    ) -> Capabilities {
-        let flags = flags.filter(|map| !map.is_empty())?;
-        let mut enabled_names = Vec::new();
-        for (name, is_enabled) in flags.iter() {
-            if *is_enabled {
-                self.check_capability_is_supported(level, name);
-                enabled_names.push(name.value.clone());
-            }
-        }
-        Some(enabled_names)
-    }
-
-    fn check_capability_is_supported(&self, level: CapabilityLevel, name: &Spanned<String>) {
-        let version = self.cx.version;
-        let releases = versions::releases_with_capability(level, name);
-        if releases.is_some_and(|releases| releases.contains(version)) {
-            return;
-        }
-
-        let message = format!("Fabric {version} has no {level:?} capability `{name}`");
-        let exists_in_other_releases = releases.is_some();
-        let help = if exists_in_other_releases {
-            self.required_features.version_help()
-        } else {
-            let suggestion = if version.major < 2 { "V1_4_2" } else { "V2_0" };
-            advice!("write `{suggestion}` instead: nodes refuse unknown capabilities")
-        };
-        self.cx
-            .report_at(Code::UnsupportedCapability, &name.place, message, help);
     }
 
     /// Reports a channel that has capabilities while its Orderer group has none. Orderers refuse it
