@@ -340,6 +340,34 @@ fn a_peer_becomes_an_orderer_only_in_a_new_network() {
 }
 
 #[test]
+fn a_new_node_named_orderer_gets_no_role_by_default() {
+    let mut files = Files::mixed();
+    let project = files.project();
+    project.ok("render");
+    files.crypto_config["PeerOrgs"][0] = org("Harbor", &["orderer0", "peer0", "orderer1"]);
+    files.write(&project);
+    assert_contains!(project.refusal("render"), "error[FK1311]");
+
+    project.append(
+        "values.yaml",
+        "orgs: {harbor.test: {nodes: {orderer1: {role: orderer}}}}\n",
+    );
+    assert_eq!(component(&project, "harbor-orderer1"), "orderer");
+}
+
+#[test]
+fn a_recorded_peer_named_orderer_is_not_advised_to_change_its_role() {
+    let mut files = Files::mixed();
+    files.crypto_config["PeerOrgs"][0] = org("Harbor", &["orderer0", "peer0", "orderer1"]);
+    let project = files.project();
+    project.ok("render --allow FK1311");
+
+    let said = project.stdout("check");
+    assert_contains!(said, "warning[FK1311]");
+    assert!(!said.contains("role: orderer"), "{said}");
+}
+
+#[test]
 fn clients_that_can_sign_blocks_get_a_warning_with_the_policy() {
     let mut files = Files::mixed();
     files.orderer()["Policies"] = meta_policies(&[("BlockValidation", "ANY Writers")]);

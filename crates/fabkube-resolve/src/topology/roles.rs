@@ -4,7 +4,9 @@
 use super::drafts::{NodeDraft, OrgDraft};
 use crate::context::Context;
 use crate::pod::settings::parse_choice;
-use fabkube_diagnostics::{Code, Place, ValuesFile, advice, help_with_new_network_hint};
+use fabkube_diagnostics::{
+    Code, Place, Problem, Severity, ValuesFile, advice, help_with_new_network_hint,
+};
 use fabkube_network::addresses::normalize_host;
 use fabkube_network::{OrgKind, Role, previous_nodes};
 use fabkube_project::configtx::OrdererSection;
@@ -51,7 +53,7 @@ pub(super) fn assign(cx: &Context<'_>, orgs: &mut [OrgDraft]) {
                     org.nodes[index].role = Role::Orderer;
                 }
                 Some(Role::Peer) => {}
-                None => warn_if_named_orderer(cx, org, node),
+                None => report_if_named_orderer(cx, org, node),
             }
         }
     }
@@ -168,8 +170,9 @@ fn check_is_not_called_peer(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) 
     }
 }
 
-/// Warns of a node that is a peer by default, although its name says otherwise.
-fn warn_if_named_orderer(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) {
+/// Reports a node that is a peer by default, although its name says otherwise. For a new node, this
+/// is an error, because a render would record the role.
+fn report_if_named_orderer(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) {
     let NodeDraft {
         common_name,
         hostname,
@@ -179,16 +182,35 @@ fn warn_if_named_orderer(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) {
         return;
     }
 
-    let message =
-        format!("`{common_name}` is a peer, because no profile in use names it as an orderer");
-    let help = advice!(
-        "for an orderer, add it to the consenters in configtx.yaml, or write `orgs: {{{}: {{nodes: \
-         {{{hostname}: {{role: orderer}}}}}}}}` in {}; for a peer, write `role: peer` there \
-         (once it is rendered, its role cannot change)",
-        org.domain,
-        ValuesFile
-    );
-    cx.report_at(Code::PeerNamedOrderer, &node.place, message, help);
+    let setting = |role: &str| {
+        let domain = &org.domain;
+        format!("`orgs: {{{domain}: {{nodes: {{{hostname}: {{role: {role}}}}}}}}}`")
+    };
+    let reason = "because no profile in use names it as an orderer";
+    if locked_role(cx, org, node).is_some() {
+        let message = format!("`{common_name}` is a peer, {reason}");
+        let help = advice!(
+            "if that is right, write {} in {}; its role cannot change, so add an orderer as a new \
+             node with another Hostname",
+            setting("peer"),
+            ValuesFile
+        );
+        cx.report(Problem {
+            severity: Severity::Warning,
+            ..Problem::new(Code::PeerNamedOrderer, message)
+                .at(&node.place)
+                .help(help)
+        });
+    } else {
+        let message = format!("`{common_name}` would become a peer permanently, {reason}");
+        let help = advice!(
+            "for an orderer, add it to the consenters in configtx.yaml, or write {} in {}; for a \
+             peer, write `role: peer` there",
+            setting("orderer"),
+            ValuesFile
+        );
+        cx.report_at(Code::PeerNamedOrderer, &node.place, message, help);
+    }
 }
 
 /// The folder for an orderer under `PeerOrgs`: the one that has its keys, or else the one in the path
