@@ -155,8 +155,8 @@ enum Command {
     /// Reach the network from your machine
     ///
     /// Forwards the gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054,
-    /// …) to localhost, also after pods restart. Prints the variables for Fabric's `peer` and
-    /// for gateway applications.
+    /// …) to localhost, also after pods restart. An orderer also gets its port from configtx.yaml.
+    /// Prints the variables for Fabric's `peer` and for gateway applications.
     #[command(after_help = "Examples:\n  \
                       fabkube connect\n  \
                       fabkube connect --org Org2 -- npm start")]

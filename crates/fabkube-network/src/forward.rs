@@ -1,7 +1,7 @@
 //! The ports on the user's machine that `fabkube connect` forwards. They depend only on the files,
 //! so a connection profile can name them, and they are those of Fabric's test-network.
 
-use crate::{Listener, Network, Node, OrgId, Port, Role, Workload};
+use crate::{Listener, Network, Node, OrgId, Port, Role, ServicePort, Workload};
 
 /// The host of all forwarded ports. Every generated TLS certificate contains it.
 pub const LOCALHOST: &str = "localhost";
@@ -18,6 +18,9 @@ const FABRIC_CA_PORTS: PortSeries = PortSeries {
     first: 7054,
     step: 1000,
 };
+
+/// The lowest port at which a user other than root can listen.
+const FIRST_UNPRIVILEGED_PORT: u16 = 1024;
 
 /// The port of a pod to which `fabkube connect` forwards a local port.
 #[derive(Clone, Debug)]
@@ -52,7 +55,8 @@ impl PortForward {
 
 impl Network {
     /// The local ports that `fabkube connect` forwards: to the gateways (7051, 9051, …), the
-    /// orderers (7050, 8050, …) and the CAs (7054, 8054, …).
+    /// orderers (7050, 8050, …) and the CAs (7054, 8054, …). The ports that the channels give the
+    /// orderers come last.
     pub fn forwarded_ports(&self) -> Vec<PortForward> {
         let (peer_orgs, orderer_orgs): (Vec<_>, Vec<_>) =
             self.orgs.iter().partition(|org| org.is_peer_org());
@@ -73,15 +77,9 @@ impl Network {
             });
         }
 
-        let orderers = self.nodes().filter(|node| node.role == Role::Orderer);
-        for (index, node) in orderers.enumerate() {
-            forwards.push(PortForward {
-                name: node.name.clone(),
-                org: node.id.org(),
-                role: Some(Role::Orderer),
-                port: ORDERER_PORTS.nth(index),
-                upstreams: node_upstream(node).into_iter().collect(),
-            });
+        let orderers = || self.nodes().filter(|node| node.role == Role::Orderer);
+        for (index, node) in orderers().enumerate() {
+            forwards.push(orderer_forward(node, ORDERER_PORTS.nth(index)));
         }
 
         for (index, org) in orgs.iter().enumerate() {
@@ -96,7 +94,28 @@ impl Network {
                     .collect(),
             });
         }
+
+        // An SDK with `asLocalhost` dials the discovered port. If several nodes have the same one,
+        // the TLS server name selects among them.
+        for node in orderers() {
+            for ServicePort { port, target, .. } in &node.service_ports {
+                let is_taken = forwards.iter().any(|forward| forward.port == *port);
+                if *target == Listener::Grpc && *port >= FIRST_UNPRIVILEGED_PORT && !is_taken {
+                    forwards.push(orderer_forward(node, *port));
+                }
+            }
+        }
         forwards
+    }
+}
+
+fn orderer_forward(node: &Node, port: u16) -> PortForward {
+    PortForward {
+        name: node.name.clone(),
+        org: node.id.org(),
+        role: Some(Role::Orderer),
+        port,
+        upstreams: node_upstream(node).into_iter().collect(),
     }
 }
 

@@ -204,6 +204,22 @@ fn consenter_host_matches_on_other_ports_too() {
 }
 
 #[test]
+fn an_orderer_is_also_forwarded_at_the_port_of_its_channel() {
+    let endpoints = ["one.ord.test:7030", "third.elsewhere.test:443"];
+    let (network, _) = resolved(
+        &configtx(&endpoints, &[("one.ord.test:7030", "one.ord.test")], &[]),
+        "{}",
+    );
+    let forwards = network.forwarded_ports();
+    let ports_of = |name: &str| -> Vec<u16> {
+        let of_node = forwards.iter().filter(|forward| forward.name == name);
+        of_node.map(|forward| forward.port).collect()
+    };
+    assert_eq!(ports_of("ord-one"), [7050, 7030]);
+    assert_eq!(ports_of("ord-three-3"), [9050]);
+}
+
+#[test]
 fn addressing_in_values_overrides_pivts_switch() {
     for (values, expected) in [
         ("{}", Addressing::Domain),
