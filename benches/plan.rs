@@ -84,6 +84,7 @@ fn outdated(input: &PlanInput) -> Observed {
             credentials_error: None,
             unloaded_channels: BTreeMap::new(),
             failed_dial: None,
+            last_warning: None,
             admin_error: None,
             has_outdated_key: false,
             details: Vec::new(),

@@ -259,10 +259,12 @@ fn prepare_from_build(
 
     let secrets_mode = options.applied_by.secrets_mode();
     let rendered_manifests = build.manifests_without_jobs(secrets_mode, problems)?;
-    let manifests = select_manifests(&rendered_manifests, selected_org);
+    let manifests = select_manifests(&rendered_manifests, selected_org).with_job_access(
+        select_manifests(&build.job_access_manifests(), selected_org),
+    );
     let (mode, checksums) = match options.applied_by {
         AppliedBy::Fabkube => (
-            RunMode::WithManifests(manifests.keys()),
+            RunMode::WithManifests(manifests.compared_keys()),
             ManifestChecksums::default(),
         ),
         AppliedBy::OtherTool => {

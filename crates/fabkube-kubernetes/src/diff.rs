@@ -32,10 +32,15 @@ pub(crate) struct FieldChange<'a> {
 
 impl FieldChange<'_> {
     /// Whether this field has the same path as `other`, or is nested in it.
-    pub(crate) fn is_within(&self, other: &FieldChange<'_>) -> bool {
+    fn is_within(&self, other: &FieldChange<'_>) -> bool {
         self.path
             .strip_prefix(&other.path)
             .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+    }
+
+    /// Whether one of the two fields is the other, or is nested in it.
+    pub(crate) fn overlaps(&self, other: &FieldChange<'_>) -> bool {
+        self.is_within(other) || other.is_within(self)
     }
 
     /// The field's path, with its old and new value if they are short and cannot be secret. `kind`
@@ -73,7 +78,16 @@ fn short_text(value: &Value) -> Option<String> {
     }
 }
 
-/// All differing fields, in the order of their keys. Empty and missing values are equal.
+/// Whether a path names a list item or a selector of a NetworkPolicy. Kubernetes never adds these
+/// as defaults, and even an empty one has an effect: the rule `{}` admits everybody.
+pub(crate) fn is_item_or_selector(path: &str) -> bool {
+    ["]", ".podSelector", ".namespaceSelector"]
+        .iter()
+        .any(|ending| path.ends_with(ending))
+}
+
+/// All differing fields, in the order of their keys. Empty and missing values are equal, except
+/// for list items and selectors.
 pub(crate) fn changed_fields<'a>(old: &'a Value, new: &'a Value) -> Vec<FieldChange<'a>> {
     let mut changes = Vec::new();
     collect_changes("", old, new, &mut changes);
@@ -102,7 +116,7 @@ fn collect_changes<'a>(
         }
     } else if let (Value::Array(old_items), Value::Array(new_items)) = (old, new) {
         collect_item_changes(path, old_items, new_items, changes);
-    } else if !is_empty(old) || !is_empty(new) {
+    } else if !is_empty(old) || !is_empty(new) || is_item_or_selector(path) {
         changes.push(FieldChange {
             path: path.to_owned(),
             old,
@@ -280,6 +294,22 @@ mod tests {
                 "containers[a].image: x → y",
                 "containers[b] (removed)",
                 "containers[c] (added)"
+            ]
+        );
+    }
+
+    #[test]
+    fn an_empty_rule_or_selector_is_a_difference() {
+        let old = json!({"ingress": [{"from": [{"podSelector": {}}]}]});
+        let new = json!({"ingress": [
+            {"from": [{"podSelector": {"matchLabels": {}}, "namespaceSelector": {}}], "ports": []},
+            {},
+        ]});
+        assert_eq!(
+            lines("NetworkPolicy", &old, &new),
+            [
+                "ingress[0].from[0].namespaceSelector (added)",
+                "ingress[1] (added)"
             ]
         );
     }

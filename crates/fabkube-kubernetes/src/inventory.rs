@@ -3,21 +3,21 @@
 use crate::claims::label_changes;
 use crate::labels::{
     BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, PART_OF_LABEL,
-    any_network_selector, field_managers, is_kubectl_apply, label_value, last_writer, name_of,
+    any_network_selector, field_managers, label_value, last_writer, name_of,
 };
 use crate::manifests::{ESSENTIAL_KINDS, EXTERNAL_SECRET, Manifests, PRUNED_KINDS, resource_api};
 use crate::tools::{self, AppliedManifest};
 use crate::write::WriteMode;
-use crate::{Cluster, Error, diff, objects, run_concurrently, secrets};
+use crate::{Cluster, Error, additions, objects, run_concurrently, secrets};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_desired::ObjectKey;
 use fabkube_network::{names, parse_quantity};
 use fabkube_reconcile::observed::{ObjectChange, ObjectState};
-use kube::api::{ListParams, PostParams};
+use kube::api::ListParams;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-const CLAIM_TEMPLATES: &str = "volumeClaimTemplates";
+pub(crate) const CLAIM_TEMPLATES: &str = "volumeClaimTemplates";
 
 /// The namespaces in which to look for a network's objects.
 pub struct SearchedNamespaces<'a> {
@@ -173,6 +173,17 @@ impl Cluster {
         listed_object: Option<Value>,
         namespace_state: Option<&ObjectState>,
     ) -> Result<ObjectState, Error> {
+        // Only kubectl creates the objects of Jobs, and it updates them together with the next Job.
+        // So one that is missing or comes from earlier files is no reason for a step.
+        if manifests.job_access.contains(key) {
+            let is_comparable = listed_object.as_ref().is_some_and(|live| {
+                tools::manifest_checksum(live) == tools::manifest_checksum(&manifests.by_key[key])
+                    || additions::is_edited_by_others(live)
+            });
+            if !is_comparable {
+                return Ok(ObjectState::Same);
+            }
+        }
         if namespace_state == Some(&ObjectState::Missing) {
             return Ok(ObjectState::Missing);
         }
@@ -382,118 +393,10 @@ impl Cluster {
             Err(error) => state_from_error(error),
         }
     }
-
-    /// Finds out with a dry run which fields of the `live` object would change if the manifest were
-    /// applied.
-    async fn compare_by_dry_run(
-        &self,
-        manifests: &Manifests,
-        object: &ObjectKey,
-        manifest: &Value,
-        live: &Value,
-    ) -> Result<ObjectState, Error> {
-        let manifest = &*tools::with_autoscaled_replicas(manifest, live);
-        let last_applied = tools::last_applied(live);
-        let mut removed_fields = diff::changed_fields(&last_applied, manifest);
-        removed_fields.retain(|field| field.new.is_null());
-        // Ignore fields that only the live object has: outside `data`, they may be defaults.
-        let mut changed_fields = diff::changed_fields(live, manifest);
-        changed_fields.retain(|field| !field.new.is_null() || field.path.starts_with("data."));
-
-        let is_managed_by_kubectl = field_managers(live).any(is_kubectl_apply);
-        // fabkube records no last applied manifest on a Secret, because it would expose the data.
-        let needs_adoption =
-            last_applied.is_null() && is_managed_by_kubectl && object.kind != "Secret";
-        let unchanged_state = if needs_adoption {
-            ObjectState::Unadopted
-        } else {
-            ObjectState::Same
-        };
-
-        let mut leftover_fields = fields_left_by_applies(live, manifest);
-        if changed_fields.is_empty() && removed_fields.is_empty() && leftover_fields.is_empty() {
-            return Ok(unchanged_state);
-        }
-
-        let DryRunInput {
-            dry_run_manifest,
-            outdated_claim_templates,
-        } = keep_live_claim_templates(live, manifest);
-        let dry_run_result = match self
-            .server_side_apply(manifests, object, &dry_run_manifest, WriteMode::DryRun)
-            .await
-        {
-            // An apply keeps the fields that kubectl owns, which can clash with the new ones.
-            // Adoption will remove them, so validate the manifest as a replacement instead.
-            Err(Error::Rejected(_)) if is_managed_by_kubectl => {
-                // The result of a replacement does not show what an apply would change.
-                self.dry_run_replace(manifests, object, dry_run_manifest, live)
-                    .await
-                    .map(|()| None)
-            }
-            result => result.map(Some),
-        };
-        let object_after_apply = match dry_run_result {
-            Ok(object_after_apply) => object_after_apply,
-            Err(error) => return state_from_error(error),
-        };
-        if let Some(object_after_apply) = &object_after_apply {
-            // The dry run shows all changes except those of claim templates.
-            if outdated_claim_templates.is_some() {
-                changed_fields.retain(|field| field.path.contains(CLAIM_TEMPLATES));
-            } else {
-                changed_fields.clear();
-            }
-            changed_fields.extend(diff::changed_fields(live, object_after_apply));
-        }
-
-        changed_fields.extend(removed_fields);
-        leftover_fields.retain(|leftover| {
-            let is_already_listed = changed_fields
-                .iter()
-                .any(|changed| leftover.is_within(changed) || changed.is_within(leftover));
-            !is_already_listed
-        });
-        changed_fields.extend(leftover_fields);
-
-        let fields = diff::describe(&changed_fields, &object.kind);
-        if fields.is_empty() {
-            return Ok(unchanged_state);
-        }
-        Ok(ObjectState::Changed(ObjectChange {
-            fields,
-            outdated_claim_templates,
-            ..ObjectChange::default()
-        }))
-    }
-
-    async fn dry_run_replace(
-        &self,
-        manifests: &Manifests,
-        object: &ObjectKey,
-        mut manifest: Value,
-        live: &Value,
-    ) -> Result<(), Error> {
-        // Some kinds, such as PodDisruptionBudgets, cannot be replaced without a version.
-        manifest["metadata"]["resourceVersion"] = live["metadata"]["resourceVersion"].clone();
-        let options = PostParams {
-            dry_run: true,
-            field_manager: None,
-        };
-        let body = manifest.to_string().into_bytes();
-        let request = manifests
-            .api_for(object)
-            .replace(&object.key.name, &options, body);
-        match self.send::<Value>(request).await {
-            // The object's status has just changed. The real write validates the manifest too.
-            Err(Error::Conflict(_)) => Ok(()),
-            result => result.map(drop),
-        }
-    }
 }
 
 pub(crate) struct DryRunInput {
-    dry_run_manifest: Value,
+    pub dry_run_manifest: Value,
     /// The names of the live claim templates, if the manifest changes these templates.
     pub outdated_claim_templates: Option<Vec<String>>,
 }
@@ -533,17 +436,6 @@ pub(crate) fn keep_live_claim_templates(live: &Value, manifest: &Value) -> DryRu
     input
 }
 
-/// The fields that an earlier server-side apply has set, and that the manifest no longer has.
-fn fields_left_by_applies<'a>(live: &'a Value, manifest: &Value) -> Vec<diff::FieldChange<'a>> {
-    // A field stays while any manager owns it, whichever has applied the last manifest. The
-    // entry of a client-side apply is of no use, because it also has all defaults.
-    field_managers(live)
-        .filter(|entry| entry["operation"] == "Apply")
-        .filter(|entry| entry["manager"] == MANAGER_NAME || is_kubectl_apply(entry))
-        .flat_map(|entry| diff::leftover_fields(&entry["fieldsV1"], live, manifest))
-        .collect()
-}
-
 /// Whether two claim templates have the same name, labels, size and class.
 fn is_same_claim(old: &Value, new: &Value) -> bool {
     let storage_size =
@@ -555,7 +447,7 @@ fn is_same_claim(old: &Value, new: &Value) -> bool {
 }
 
 /// Turns the failure of a dry run into the state of its object.
-fn state_from_error(error: Error) -> Result<ObjectState, Error> {
+pub(crate) fn state_from_error(error: Error) -> Result<ObjectState, Error> {
     match error {
         Error::Rejected(reason) | Error::Forbidden(reason) | Error::NotFound(reason) => {
             Ok(ObjectState::Rejected {

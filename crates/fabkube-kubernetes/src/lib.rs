@@ -3,6 +3,7 @@
 //!
 //! Start reading at [`Cluster`]. Most modules add the methods for one subject to it.
 
+mod additions;
 mod admission;
 mod agents;
 mod backoff;
@@ -11,6 +12,7 @@ mod clock;
 mod current_job;
 mod diff;
 mod domain;
+mod dry_run;
 mod exec;
 mod exposures;
 mod forward;

@@ -63,11 +63,16 @@ pub(crate) const PRUNED_KINDS: [(&str, &str); 18] = [
 #[derive(Clone, Default)]
 pub struct Manifests {
     pub(crate) by_key: BTreeMap<ObjectKey, Value>,
+    /// The objects in `by_key` that give Jobs their access. They are corrected, but never created.
+    pub(crate) job_access: BTreeSet<ObjectKey>,
 }
 
 impl From<BTreeMap<ObjectKey, Value>> for Manifests {
     fn from(by_key: BTreeMap<ObjectKey, Value>) -> Self {
-        Self { by_key }
+        Self {
+            by_key,
+            job_access: BTreeSet::new(),
+        }
     }
 }
 
@@ -108,8 +113,23 @@ impl Manifests {
             .to_owned()
     }
 
-    /// The objects that have a manifest, sorted by kind, namespace and name.
+    /// Adds the manifests that give Jobs their access, so that edits of these objects are undone.
+    #[must_use]
+    pub fn with_job_access(mut self, job_access: Self) -> Self {
+        self.job_access.extend(job_access.keys());
+        self.by_key.extend(job_access.by_key);
+        self
+    }
+
+    /// The objects that the network needs, sorted by kind, namespace and name.
     pub fn keys(&self) -> Vec<ObjectKey> {
+        let mut keys = self.compared_keys();
+        keys.retain(|key| !self.job_access.contains(key));
+        keys
+    }
+
+    /// The objects that a plan compares: [`Self::keys`], and those that give Jobs their access.
+    pub fn compared_keys(&self) -> Vec<ObjectKey> {
         self.by_key.keys().cloned().collect()
     }
 

@@ -124,7 +124,7 @@ pub(crate) fn is_manual_copy(live: &Value) -> bool {
 }
 
 /// Whether an entry of `managedFields` comes from `kubectl create`, `expose`, `label` or the like.
-fn is_imperative_kubectl(entry: &Value) -> bool {
+pub(crate) fn is_imperative_kubectl(entry: &Value) -> bool {
     let manager = entry["manager"].as_str().unwrap_or_default();
     manager.starts_with("kubectl-") && !is_kubectl_apply(entry)
 }

@@ -1,5 +1,6 @@
 //! Changes and deletes objects.
 
+use crate::additions::with_empty_rule_lists;
 use crate::labels::{
     CLAIM_OWNER_LABEL, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, is_kubectl_apply,
     label_value, network_selector,
@@ -40,6 +41,7 @@ impl Cluster {
             .await?;
 
         let manifest = with_autoscaled_replicas(manifest, &live_object);
+        let manifest = with_empty_rule_lists(manifest, &live_object);
         self.server_side_apply(manifests, key, &manifest, WriteMode::Write)
             .await?;
         Ok(())

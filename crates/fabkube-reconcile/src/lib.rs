@@ -13,6 +13,7 @@ pub mod hazard;
 pub mod deleted_claims;
 mod expired_cas;
 pub mod history;
+mod foreign_fields;
 mod genesis;
 mod input;
 pub mod observed;

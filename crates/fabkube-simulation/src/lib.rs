@@ -17,6 +17,8 @@ mod runs;
 mod world;
 
 #[cfg(test)]
+mod additions;
+#[cfg(test)]
 mod api;
 #[cfg(test)]
 mod backups;

@@ -371,6 +371,17 @@ impl Build {
         fabkube_render::into_manifests(objects, secrets, &self.generated.network, problems)
     }
 
+    /// The Roles and RoleBindings of the Jobs.
+    pub fn job_access_manifests(&self) -> Vec<Manifest> {
+        self.objects
+            .iter()
+            .filter(|object| object.is_for_jobs)
+            .map(|object| &object.manifest)
+            .filter(|manifest| matches!(manifest.kind.as_str(), "Role" | "RoleBinding"))
+            .cloned()
+            .collect()
+    }
+
     /// The manifests that `render` prints, for a comparison with another build.
     pub fn comparable_manifests(&self) -> ComparableManifests {
         let has_jobs = self.generated.network.agents.has_jobs;

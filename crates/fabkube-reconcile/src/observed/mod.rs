@@ -101,6 +101,8 @@ pub struct Inventory {
     /// The PodDisruptionBudgets that Flux cannot update, because `apply` has set a field that the
     /// manifests no longer have. They are read only if another tool applies the manifests.
     pub clashing_budgets: BTreeSet<NamespacedName>,
+    /// The paths of the fields that somebody has added, and that applying leaves, by object.
+    pub foreign_fields: BTreeMap<ObjectKey, Vec<String>>,
     /// The StatefulSets that a backup has stopped, each with its revision after that. An entry has
     /// no meaning for any other revision, so none has to be removed.
     pub stopped_by_backup: BTreeMap<NamespacedName, Revision>,
@@ -397,6 +399,8 @@ pub struct ObservedNode {
     /// The last failed connection to an orderer in the node's log. The log is only searched if the
     /// node lags, is not ready, or knows no leader.
     pub failed_dial: Option<FailedDial>,
+    /// The last warning in the node's log. The log is only searched if the node does not answer.
+    pub last_warning: Option<String>,
     /// The node's failed health checks, or the last warning in its log if it lags.
     pub details: Vec<String>,
 }
@@ -413,6 +417,7 @@ impl ObservedNode {
             has_outdated_key: false,
             unloaded_channels: BTreeMap::new(),
             failed_dial: None,
+            last_warning: None,
             details: Vec::new(),
         }
     }

@@ -173,6 +173,7 @@ fn warnings<'a>(planner: &Planner<'a>, views: &[ChannelView<'a>]) -> Vec<Problem
     let project = &planner.input.project;
     let mut warnings = objects::trial_pod_warnings(observed);
     warnings.extend(objects::clashing_budget_warnings(observed));
+    warnings.extend(observed.foreign_field_warnings());
     warnings.extend(
         views
             .iter()

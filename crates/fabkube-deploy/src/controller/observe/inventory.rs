@@ -41,6 +41,8 @@ impl NetworkClient {
             self.cluster
                 .add_restart_refusals(&outdated_nodes, manifests, &mut observed.inventory.objects)
                 .await?;
+            observed.inventory.foreign_fields =
+                self.cluster.foreign_fields(&apply_inputs.manifests).await?;
             if !scope.applies_manifests() {
                 self.add_clashing_budgets(&mut observed.inventory).await?;
             }
