@@ -4,10 +4,10 @@ use super::{Cause, Diagnosis, Finding};
 use crate::history::RunOutcome;
 use crate::observed::{JobState, ObservedWorkload, PodState};
 use crate::unrecorded::{adoption_help, is_unrecorded};
-use fabkube_desired::DesiredNode;
+use fabkube_desired::{CouchDbLocation, DesiredNode};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
-use fabkube_diagnostics::{advice, command};
+use fabkube_diagnostics::{ValuesFile, advice, command};
 use fabkube_network::Role;
 use fabric_client::Error;
 use serde::Serialize;
@@ -204,7 +204,13 @@ impl Diagnosis<'_> {
             .pod(node)
             .is_some_and(|pod| pod.state == PodState::NotReady);
 
-        let finding = match error {
+        let observed_node = self.observed.nodes.get(&node.key);
+        let last_warning = observed_node.and_then(|node| node.last_warning.as_deref());
+        // `handleRequest` logs each failed attempt (fabric `statecouchdb/couchdb.go`).
+        let awaits_external_couchdb = node.couchdb == Some(CouchDbLocation::External)
+            && last_warning.is_some_and(|line| line.contains("Retrying couchdb request"));
+
+        let mut finding = match error {
             Error::NoRoute(_) => Cause::Unreadable
                 .finding(
                     "cannot get through the API server, so channels and chaincodes were not \
@@ -233,6 +239,9 @@ impl Diagnosis<'_> {
                 "the pod still uses an expired TLS certificate",
                 advice!("run {}", apply_command),
             ),
+            Error::Timeout(_) | Error::Connection(_) if is_starting && awaits_external_couchdb => {
+                Self::unreachable_couchdb_finding()
+            }
             Error::Timeout(_) if node.role == Role::Peer && is_starting => Cause::NoAnswer.finding(
                 "the peer does not answer yet, and may be rebuilding its databases",
                 advice!("wait, or see {}", logs_command),
@@ -264,6 +273,23 @@ impl Diagnosis<'_> {
                 )
                 .with_details(&details),
         };
+        if finding.cause == Cause::NoAnswer
+            && let Some(line) = last_warning
+        {
+            // Nodes with the same problem share a finding, so the quote names its node.
+            let quote = format!("last warning of {}: {line}", node.key);
+            finding.details.push(quote);
+        }
         self.report(&node.key, finding);
+    }
+
+    fn unreachable_couchdb_finding() -> Finding {
+        let help = advice!(
+            "start that CouchDB, and let the peer's pod connect to it; or correct \
+             `couchdb.external.address` in {}, and run {}",
+            ValuesFile,
+            command::apply()
+        );
+        Cause::NoAnswer.finding("the peer cannot reach its external CouchDB", help)
     }
 }

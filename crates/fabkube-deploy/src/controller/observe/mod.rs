@@ -90,6 +90,7 @@ pub(super) async fn ask_nodes(
         probe
             .observe_failed_dial(heights, observed_cluster.pod(probe.node))
             .await;
+        probe.observe_last_warning().await;
         probe.observe_unloaded_channels().await;
         probe.observe_external_orderer_problems().await;
         probe.fetch_genesis_hashes().await;

@@ -243,6 +243,15 @@ impl<'a> NodeProbe<'a> {
         }
     }
 
+    /// Notes the last warning in the log of a node that has not answered.
+    pub(super) async fn observe_last_warning(&mut self) {
+        if self.observed.errors_mut().is_empty() {
+            return;
+        }
+        let (pod, container) = (self.node.pod(), self.node.role.as_str());
+        self.observed.last_warning = self.live.cluster.last_warning(&pod, container).await;
+    }
+
     /// The blocks of a channel, unless no administrator can ask for them.
     pub(super) fn block_stream(&self, channel: &str) -> Option<BlockStream> {
         match self.client.as_ref().ok()? {

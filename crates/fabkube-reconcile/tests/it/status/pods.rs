@@ -178,3 +178,22 @@ fn a_node_with_a_second_pod_is_an_error() {
     orderer.replicas = 2;
     case.expect("Unhealthy; TooManyPods o0");
 }
+
+#[test]
+fn a_silent_peer_is_quoted_and_its_unreachable_couchdb_is_named() {
+    let warning = "WARN [couchdb] Attempt 9 of 11 returned error: dial tcp 10.0.0.1:5984: \
+                   connection refused. Retrying couchdb request in 32s";
+    let mut case = healthy();
+    case.freeze("a");
+    case.pod("a").state = PodState::NotReady;
+    case.node("a").last_warning = Some(warning.to_owned());
+    let finding = case.expect("Unhealthy; NoAnswer a").problems.remove(0);
+    assert_eq!(finding.details, [format!("last warning of a: {warning}")]);
+    assert!(!finding.message.contains("CouchDB"));
+
+    for node in &mut case.input.desired.nodes {
+        node.couchdb = Some(fabkube_desired::CouchDbLocation::External);
+    }
+    let finding = case.expect("Unhealthy; NoAnswer a").problems.remove(0);
+    assert!(finding.message.contains("external CouchDB"));
+}
