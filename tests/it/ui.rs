@@ -312,9 +312,12 @@ async fn the_search_and_the_filter_find_what_pages_show() {
         let conflict = &site.ledgers[0].source.with_validity("MVCC_READ_CONFLICT")[0];
         let call = format!("{} by ", conflict.function);
         for (path, text) in [
-            (format!("/search?q={}", conflict.function), call.as_str()),
             (
-                format!("/search?q={}", conflict.sender.name),
+                format!("/search?q={}&list=1", conflict.function),
+                call.as_str(),
+            ),
+            (
+                format!("/search?q={}&list=1", conflict.sender.name),
                 "transaction</td>",
             ),
             (
