@@ -23,7 +23,7 @@ const SCENARIOS: [(&str, Scenario); 10] = [
 ];
 
 pub fn with_scripts() {
-    run_all("scripts", Way::Scripts, "2.5");
+    run_all("scripts", Way::Scripts, "2.5.17");
 }
 
 pub fn long_with_image() {
@@ -35,7 +35,7 @@ pub fn long_with_apply() {
 }
 
 pub fn long_fabric_3_1() {
-    run_all("fabric3", Way::Scripts, "3.1");
+    run_all("fabric3", Way::Scripts, "3.1.6");
 }
 
 fn run_all(name: &str, way: Way, fabric: &'static str) {
@@ -45,6 +45,10 @@ fn run_all(name: &str, way: Way, fabric: &'static str) {
         orgs: [(1, 2)].into(),
         ..Files::default()
     };
+    // This image has jq 1.7. The other tests run the scripts in the default image, with jq 1.6.
+    if way == Way::Scripts {
+        files.values["jobs"]["image"]["tag"] = "2.5.17".into();
+    }
     files.values["peer"]["terminationGracePeriodSeconds"] = 1.into();
     files.chaincode["initRequired"] = true.into();
     files.chaincode["initArguments"] = json!(["Create", "first", "Ada"]);
