@@ -193,8 +193,8 @@ fn several_orderers_get_a_time_shift_into_the_last_days_of_their_ca() {
         assert_eq!(report.contains("TimeShift: 600h"), needs_shift, "{report}");
 
         calendar.follow_help(&report);
-        if let Some(line) = report.lines().find(|line| line.contains("TimeShift")) {
-            calendar.project.append("values.yaml", line.trim());
+        if let Some(line) = report.split('`').find(|part| part.contains("TimeShift")) {
+            calendar.project.append("values.yaml", line);
         }
         calendar.run(CHECK).ok();
     }

@@ -77,9 +77,9 @@ pub fn time_shift_help(start: OffsetDateTime, end: OffsetDateTime, now: OffsetDa
     let hours = (now - start - (end - start) / 2_i32).whole_hours();
     let shift = format!("{{TLSHandshakeTimeShift: {hours}h}}");
     advice!(
-        "write this in {}, so that the orderers accept the expired CA:\n  orderer: {{config: \
-         {{General: {{TLS: {shift}, Cluster: {shift}}}}}}}\nthen run {}, remove these two \
-         settings, and run it again",
+        "write `orderer: {{config: {{General: {{TLS: {shift}, Cluster: {shift}}}}}}}` in {}, so \
+         that the orderers accept the expired CA;\nthen run {}, remove these two settings, and run \
+         it again",
         ValuesFile,
         command::apply()
     )
