@@ -91,7 +91,7 @@ const tests = {
       ["deals", "Chaincode store"],
       ["gone", "Key gone"],
       ["color / blue / car", "Key color / blue / car"],
-      ["price", "Key deals sha256:"],
+      ["offer", "Key brief sha256:"],
       ["box", "Search for box"],
     ]) {
       await search(page, text);
@@ -303,6 +303,8 @@ const tests = {
 
     const page = await open(browser, SMALL);
     await search(page, "price");
+    await page.getByRole("row", { name: "prices collection" }).waitFor();
+    await follow(page, "deals sha256:");
     await page.locator("main a.id").first().click();
     await sees(page, "send secrets as transient data");
     assert.match(await page.locator(".write h3", { hasText: "deals" }).first().innerText(), /^Private/);
