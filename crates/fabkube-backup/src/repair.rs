@@ -176,8 +176,12 @@ async fn check_working_peer_can_rebuild(
 /// Fails if a purge, or a failed search for one, has prevented a rebuild. The next cure would empty
 /// the peer, which only a user who names it may decide.
 fn check_no_purge(unrebuilt_nodes: &[(NamespacedName, RepairOutcome)]) -> Result<(), Problem> {
-    let mut nodes = unrebuilt_nodes.iter();
-    let Some((peer, _)) = nodes.find(|(_, outcome)| *outcome != RepairOutcome::LacksBlocks) else {
+    let Some((peer, _)) = unrebuilt_nodes.iter().find(|(_, outcome)| {
+        matches!(
+            outcome,
+            RepairOutcome::HasPurge | RepairOutcome::SearchFailed(_)
+        )
+    }) else {
         return Ok(());
     };
     let message = format!("`{peer}` stays damaged, and its private data is untouched");
@@ -292,6 +296,7 @@ async fn apply_cures(
             RepairOutcome::LacksBlocks => {
                 Some("it has started from a snapshot, and lacks blocks".to_owned())
             }
+            RepairOutcome::DamagedStore(fault) => Some(fault.clone()),
             RepairOutcome::HasPurge => {
                 Some("private data was purged (`fabkube explain purge`)".to_owned())
             }

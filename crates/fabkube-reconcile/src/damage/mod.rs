@@ -9,7 +9,7 @@ mod store;
 pub use cure::{Cure, QuorumRecovery, StoreDeletion, next_cures};
 pub use forks::first_block_with_differing_hash;
 pub use purges::purge_problem;
-pub use store::reason_not_to_keep_store;
+pub use store::{reason_not_to_keep_store, store_fault};
 
 use crate::observed::{ObservedLedger, PodState, QueryResult};
 use crate::quorum::Quorum;

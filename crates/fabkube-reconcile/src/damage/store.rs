@@ -1,4 +1,4 @@
-//! Decides whether an emptied peer can keep its store of private data.
+//! Decides whether a cure can rely on a peer's store of private data.
 //!
 //! If that store is ahead of the blocks, Fabric takes the private data of each block that it fetches
 //! from there (fabric `gossip/privdata/coordinator.go`, StoreBlock). It crashes if that data does not
@@ -11,22 +11,35 @@ use fabkube_network::{FabricVersion, JoinBy, Role};
 /// The first release with `peer node reset`, for which Fabric learned to use a store again.
 const FIRST_TO_REUSE_STORES: FabricVersion = FabricVersion::new(1, 4, 2);
 
+/// What is wrong with a peer's `store`; `None` if it is intact. Otherwise, the peer's state may have
+/// the last copy of its private data, and a rebuild would delete that in vain.
+pub fn store_fault(peer: &DesiredNode, store: &Result<PrivateStore, StoreError>) -> Option<String> {
+    match store {
+        Err(StoreError::Unreadable(reason)) => Some(reason.clone()),
+        Err(StoreError::KeepsChanging) => Some("its store cannot be read".to_owned()),
+        Ok(store) => peer
+            .channels
+            .iter()
+            .find(|channel| store.get(*channel).is_some_and(|ledger| ledger.height == 0))
+            .map(|channel| format!("its store has no entries for `{channel}`")),
+    }
+}
+
 /// Why a peer cannot use its `store` again after it was emptied; `None` if it can.
 pub fn reason_not_to_keep_store(
     desired: &Desired,
     peer: &DesiredNode,
     store: &Result<PrivateStore, StoreError>,
 ) -> Option<String> {
-    match store {
-        _ if desired.version < FIRST_TO_REUSE_STORES => {
-            Some(format!("Fabric {} cannot use it again", desired.version))
-        }
-        Err(StoreError::Unreadable(reason)) => Some(reason.clone()),
-        Err(StoreError::KeepsChanging) => Some("its store cannot be read".to_owned()),
-        Ok(store) => store
-            .iter()
-            .find_map(|(channel, ledger)| reason_in_channel(desired, peer, channel, ledger)),
+    if desired.version < FIRST_TO_REUSE_STORES {
+        return Some(format!("Fabric {} cannot use it again", desired.version));
     }
+    store_fault(peer, store).or_else(|| {
+        store
+            .iter()
+            .flatten()
+            .find_map(|(channel, ledger)| reason_in_channel(desired, peer, channel, ledger))
+    })
 }
 
 fn reason_in_channel(
@@ -44,8 +57,6 @@ fn reason_in_channel(
     let reason = if !peer.channels.contains(channel) {
         // The entries would stay, and break a later channel with this name.
         format!("your files take it out of `{channel}`")
-    } else if ledger.height == 0 {
-        format!("its store has no entries for `{channel}`")
     } else if ledger.snapshot_height > 0 {
         // Of older transactions, it has only the keys that were still current.
         format!("it has started `{channel}` from a snapshot")

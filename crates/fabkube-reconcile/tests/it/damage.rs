@@ -4,7 +4,7 @@ use crate::plan::Case;
 use fabkube_desired::CouchDbLocation;
 use fabkube_diagnostics::Problem;
 use fabkube_reconcile::damage::*;
-use fabkube_reconcile::observed::{ObservedLedger, PodState};
+use fabkube_reconcile::observed::{ObservedLedger, PodState, PrivateLedger, StoreError};
 use fabkube_reconcile::status::{Health, Status};
 use fabkube_simulation::files::key;
 use fabric_proto::block::BlockHashes;
@@ -242,6 +242,23 @@ fn a_peer_whose_kept_private_data_does_not_fit_its_blocks_is_damaged() {
                  [cc:prices] does not match with the corresponding hash in the public data";
     case.crash("a0", "peer", panic);
     assert_eq!(case.damaged(), ["a0"]);
+}
+
+#[test]
+fn a_store_is_faulty_if_it_is_unreadable_or_lacks_a_joined_channel() {
+    let case = Case::running();
+    let peer = case.input.desired.node(&key("a0")).unwrap();
+    let with_height = |channel: &str, height| {
+        let ledger = PrivateLedger {
+            height,
+            ..PrivateLedger::default()
+        };
+        store_fault(peer, &Ok([(channel.to_owned(), ledger)].into()))
+    };
+    assert_eq!(with_height("one", 3), None);
+    assert_eq!(with_height("unlisted", 0), None);
+    assert!(with_height("one", 0).is_some());
+    assert!(store_fault(peer, &Err(StoreError::Unreadable("torn".into()))).is_some());
 }
 
 #[test]

@@ -9,7 +9,7 @@ use fabkube_diagnostics::{Code, Problem};
 use fabkube_kubernetes::{StatefulSet, VOLUME_HELPER};
 use fabkube_network::Role;
 use fabkube_reconcile::PlanInput;
-use fabkube_reconcile::damage::{Cure, QuorumRecovery};
+use fabkube_reconcile::damage::{Cure, QuorumRecovery, store_fault};
 use fabkube_reconcile::hazard::Hazard;
 use fabric_proto::block::last_stored_block;
 use std::collections::BTreeSet;
@@ -89,6 +89,9 @@ pub(crate) enum RepairOutcome {
     Repaired,
     /// A peer that has started from a snapshot lacks the blocks for a rebuild. Nothing has changed.
     LacksBlocks,
+    /// A peer's store of private data has this fault, so it is no base for a rebuild. Nothing has
+    /// changed.
+    DamagedStore(String),
     /// A peer's blocks have a purge of private data, which a rebuild cannot pass. Nothing has changed.
     HasPurge,
     /// A peer's blocks could not be searched for a purge, for this reason. Nothing has changed.
@@ -226,6 +229,11 @@ impl VolumeRun<'_> {
                     return Ok(RepairOutcome::SearchFailed(reason));
                 }
                 Err(error) => return Err(error.into()),
+            }
+
+            let store = volume.read_stopped_store(&self.live.cluster).await;
+            if let Some(fault) = store_fault(node, &store) {
+                return Ok(RepairOutcome::DamagedStore(fault));
             }
 
             self.discard_couchdb_and_paths(stateful_set, helper_pod, &PEER_DATABASES)
