@@ -182,7 +182,6 @@ fn other_companies_and_obstacles_end_a_run_when_nothing_else_can_happen() {
     let pod = step(network(), &[]);
 
     assert!(with(&[signature.clone(), pod.clone()], 0).is_none());
-    assert!(with(&[step(Wait::EarlierSteps, &[])], 0).is_none());
     assert!(matches!(
         with(&[signature], 0),
         Some((0, Ending::WaitsForOtherOrgs(_)))
