@@ -51,6 +51,8 @@ pub struct DeployOptions {
     pub applied_by: AppliedBy,
     /// Whether this project may create channels that it shares with other companies (`--found`).
     pub may_create_shared_channels: bool,
+    /// Whether `--allow` switches off the guard for expired CAs in channels.
+    pub allows_expired_cas: bool,
     /// The stage that each org's CA replacement has reached in the cluster; `None` to use the
     /// stages in the lock file.
     pub ca_rotations: Option<Replacements>,
@@ -72,6 +74,7 @@ impl DeployOptions {
             templates: Templates::built_in().into(),
             applied_by: AppliedBy::Fabkube,
             may_create_shared_channels: false,
+            allows_expired_cas: false,
             ca_rotations: None,
             running_blocks: Vec::new(),
             removed_orderers: None,
@@ -315,6 +318,7 @@ fn prepare_from_build(
         limits,
         project: ProjectFacts {
             user_templates: build.user_templates(),
+            allows_expired_cas: options.allows_expired_cas,
             ..ProjectFacts::new(network, &wallets)
                 .with_imported_orderers(build.generated.artifacts.imported_orderers())
         },

@@ -19,6 +19,8 @@ pub struct ProjectFacts {
     pub certificates: Vec<CertificateValidity>,
     /// The last expired certificate of each of the project's CAs, even if it was renewed.
     pub expired_cas: Vec<ExpiredCa>,
+    /// Whether `--allow` switches off the guard for expired CAs in channels.
+    pub allows_expired_cas: bool,
     /// The `TLSHandshakeTimeShift` of each orderer that has one. It is zero unless both listeners
     /// have it.
     pub tls_time_shifts: BTreeMap<NamespacedName, Duration>,
@@ -81,6 +83,7 @@ impl ProjectFacts {
                 .iter()
                 .flat_map(|wallet| wallet.expired_cas.clone())
                 .collect(),
+            allows_expired_cas: false,
             tls_time_shifts: tls_time_shifts(network),
             expiry_warning_period: network.monitoring.expiry_warning_period,
             revoked_user_serials: network

@@ -507,7 +507,7 @@ codes! {
     FK1315 Error IngressWithoutPassthrough {OnlyDeployments}
     FK1320 Error UnknownPlugin {OnlyDeployments}
     FK1321 Error KeyOfNewerPatch {OnlyDeployments, Allowable}
-    FK1322 Error ExpiredCaInChannel
+    FK1322 Error ExpiredCaInChannel {AllowableOnce}
     FK1323 Error KeysInManifestFile {Allowable}
     FK1324 Error MisnamedFile {OnlyDeployments, WarnsOtherCommands, Allowable}
     FK1325 Error MisspeltNetworkKey {OnlyDeployments, WarnsOtherCommands, Allowable}

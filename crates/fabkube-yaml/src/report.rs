@@ -4,7 +4,9 @@ use crate::node::{Scalar, Style, YamlContent, YamlNode};
 use crate::read::{KeyMatching, OnUnknownKey, Path, Rules};
 use crate::scalar::Resolved;
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{Code, Place, Problem, Problems, ValuesFile, advice, closest_match};
+use fabkube_diagnostics::{
+    Code, Place, Problem, Problems, ValuesFile, advice, closest_match, edit_distance,
+};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
@@ -122,14 +124,18 @@ impl Context {
         action: OnUnknownKey,
     ) {
         let key_text = key.text().unwrap_or_default();
+        // A key that differs more, such as `hsmEnabled`, is probably meant for a Helm chart.
+        let is_typo = || {
+            closest_match(key_text, known_keys).is_some_and(|known_key| {
+                edit_distance(&key_text.to_lowercase(), &known_key.to_lowercase()) <= 2
+            })
+        };
         let code = match action {
             OnUnknownKey::Ignore => return,
             OnUnknownKey::ErrorWithin(strict_sections) if path.has_any_key(strict_sections) => {
                 Code::UnknownKey
             }
-            OnUnknownKey::ErrorWithin(_) if closest_match(key_text, known_keys).is_some() => {
-                Code::MisspeltNetworkKey
-            }
+            OnUnknownKey::ErrorWithin(_) if is_typo() => Code::MisspeltNetworkKey,
             OnUnknownKey::Warn | OnUnknownKey::ErrorWithin(_) => Code::IgnoredKey,
             OnUnknownKey::Error => Code::UnknownKey,
         };

@@ -78,7 +78,6 @@ impl Renewal<'_> {
             let message = "nodes would not start again after the renewal of an expired TLS CA";
             let help = advice!("{}, and then run this command again", upgrade);
             problems.push(Problem::new(Code::ExpiredCaInChannel, message).help(help));
-            return None;
         }
 
         let profile = CertProfile::for_ca(org, usage);

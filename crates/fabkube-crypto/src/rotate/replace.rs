@@ -77,7 +77,7 @@ pub fn newer_of_same_holder<'a>(left_pem: &'a [u8], right_pem: &'a [u8]) -> Opti
 
     if left_cert.subject != right_cert.subject {
         None
-    } else if recency(&left_cert) > recency(&right_cert) {
+    } else if left_cert.not_before > right_cert.not_before {
         Some(left_pem)
     } else {
         Some(right_pem)

@@ -14,6 +14,9 @@ impl<'a> Planner<'a> {
         let Some(now) = self.observed.time else {
             return;
         };
+        if self.input.project.allows_expired_cas {
+            return;
+        }
         let expired_cas = ExpiredCas {
             scope: self.scope,
             project: &self.input.project,
@@ -29,7 +32,7 @@ impl<'a> Planner<'a> {
             .needless_time_shift()
             .map(|(message, help)| Problem::new(Code::ExpiredCaInChannel, message).help(help));
         for view in views {
-            let Some(fault) = expired_cas.fault(view.desired) else {
+            let Some(mut fault) = expired_cas.fault(view.desired) else {
                 continue;
             };
             let must_stop = match fault.remedy {
@@ -39,6 +42,12 @@ impl<'a> Planner<'a> {
                 Remedy::TimeShift => restarts_nodes || !view.accepts_transactions(),
                 Remedy::Update => false,
             };
+            if must_stop && self.observed.membership(view.name()).is_none() {
+                let code = Code::ExpiredCaInChannel;
+                fault.help += format!(
+                    "\nif the channel got the renewed CA in time, add `--allow {code}` instead"
+                );
+            }
             let message = format!("channel `{}` {}", view.name(), fault.message);
             let problem = Problem::new(Code::ExpiredCaInChannel, message).help(fault.help);
             if must_stop {

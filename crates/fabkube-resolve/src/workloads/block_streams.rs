@@ -4,7 +4,7 @@
 use super::counterparts::set_config_value;
 use crate::context::Context;
 use fabkube_diagnostics::{Code, Place, Problem, ValuesFile, advice};
-use fabkube_network::{Network, Overrides, Role};
+use fabkube_network::{FabricVersion, Network, Overrides};
 use fabkube_yaml::{Spanned, Value};
 
 const BLOCK_LIMIT: &str = "General.Limits.Concurrency.DeliverService";
@@ -13,35 +13,46 @@ const HEADER_LIMIT: &str = "General.Limits.Concurrency.DeliverHeaderService";
 const DEFAULT_BLOCK_LIMIT: u64 = 100;
 const NO_LIMIT: i64 = -1;
 
-/// Switches off each limit that the user has not set for an orderer.
-pub(super) fn lift_limits(overrides: &mut Overrides, config: &mut Value) {
-    for key in [BLOCK_LIMIT, HEADER_LIMIT] {
-        if overrides.get(key).is_none() {
-            overrides.set(key, Spanned::new(NO_LIMIT.to_string(), Place::default()));
+/// Switches off each limit that the user has not set for an orderer. `image_release` is `None` if
+/// the image hides its release.
+pub(super) fn lift_limits(
+    cx: &Context<'_>,
+    image_release: Option<FabricVersion>,
+    overrides: &mut Overrides,
+    config: &mut Value,
+) {
+    let version = image_release.unwrap_or(cx.version);
+    if !version.features().limits_block_streams {
+        return;
+    }
+    // An older orderer would refuse these keys, and not start.
+    let is_release_certain = image_release.is_some() && !cx.may_patch_images();
+    for (key, default_limit) in [(BLOCK_LIMIT, DEFAULT_BLOCK_LIMIT), (HEADER_LIMIT, 1000)] {
+        if overrides.get(key).is_some() {
+            continue;
+        }
+        let mut limit = default_limit.to_string();
+        if is_release_certain {
+            limit = NO_LIMIT.to_string();
             set_config_value(config, key, NO_LIMIT.into());
         }
+        overrides.set(key, Spanned::new(limit, Place::default()));
     }
 }
 
 /// Warns if an orderer keeps a limit that the project's peers reach once the other orderers are
 /// down.
 pub(crate) fn check_limit(cx: &Context<'_>, network: &Network) {
-    if !cx.version.features().limits_block_streams {
-        return;
-    }
     let members = network.channels.iter().flat_map(|channel| &channel.members);
     let stream_count: usize = members.map(|org| network.org(*org).peers().count()).sum();
 
-    let tight_limit = network
-        .nodes()
-        .filter(|node| node.role == Role::Orderer)
-        .find_map(|node| {
-            let limit = match node.overrides.get(BLOCK_LIMIT) {
-                Some(setting) if setting.value != "0" => node.overrides.number(BLOCK_LIMIT)?,
-                _ => DEFAULT_BLOCK_LIMIT,
-            };
-            (limit < stream_count as u64).then_some((node, limit))
-        });
+    let tight_limit = network.nodes().find_map(|node| {
+        let limit = match node.overrides.number(BLOCK_LIMIT)? {
+            0 => DEFAULT_BLOCK_LIMIT,
+            limit => limit,
+        };
+        (limit < stream_count as u64).then_some((node, limit))
+    });
     if let Some((node, limit)) = tight_limit {
         let message = format!(
             "`{}` serves only {limit} block streams, but your peers need {stream_count}",

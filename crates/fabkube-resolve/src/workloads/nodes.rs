@@ -250,12 +250,8 @@ impl NodeBuilder<'_> {
             user_overrides,
             &mut config,
         );
-        // An older orderer would refuse these keys, and not start.
-        if role == Role::Orderer
-            && image_release.is_some_and(|release| release.features().limits_block_streams)
-            && !self.cx.may_patch_images()
-        {
-            block_streams::lift_limits(&mut overrides, &mut config);
+        if role == Role::Orderer {
+            block_streams::lift_limits(self.cx, image_release, &mut overrides, &mut config);
         }
 
         let build_images = match self.chaincode_runtime(role) {

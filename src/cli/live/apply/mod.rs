@@ -15,7 +15,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, report};
 use fabkube_deploy::{AppliedBy, DeployOptions, DeployTarget, Prepared};
-use fabkube_diagnostics::{Problems, Stop, advice, command};
+use fabkube_diagnostics::{Code, Problems, Stop, advice, command};
 use fabkube_project::Project;
 use fabkube_project::watch::InputWatcher;
 use std::path::PathBuf;
@@ -78,6 +78,7 @@ impl PlanArgs {
                 AppliedBy::Fabkube
             },
             may_create_shared_channels: self.is_founder,
+            allows_expired_cas: problems.is_allowed(Code::ExpiredCaInChannel),
             ..DeployOptions::new(project)
         })
     }

@@ -461,11 +461,14 @@ impl Requirements<'_> {
         let root = self.evaluator.root;
         let propose_policy = acl_policy(root, "peer/Propose", APPLICATION_WRITERS);
         let status_policy = acl_policy(root, "gateway/CommitStatus", APPLICATION_READERS);
+        let submit_policy = acl_policy(root, "gateway/Submit", CHANNEL_WRITERS);
+        let mut send_policies = vec![&*propose_policy, CHANNEL_WRITERS, &submit_policy];
+        send_policies.dedup();
         self.require_any_user_satisfies(
             Importance::Vital,
             "transactions",
             "send a transaction",
-            &[&propose_policy, CHANNEL_WRITERS],
+            &send_policies,
         );
         self.require_any_user_satisfies(
             Importance::Useful,

@@ -6,7 +6,8 @@ const offline = document.getElementById("offline");
 const paused = document.getElementById("paused");
 const waiting = document.getElementById("waiting");
 // A search would redirect to its only match, and take away the page that the user is reading.
-const pageUrl = location.pathname.endsWith("/search") ? `${location.search}&list=1` : location.href;
+const isSearch = location.pathname === new URL("search", document.currentScript.src).pathname;
+const pageUrl = isSearch ? `${location.search}&list=1` : location.href;
 const eventsUrl = new URL("events", document.currentScript.src);
 let events;
 let newest;

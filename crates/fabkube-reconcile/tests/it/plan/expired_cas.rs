@@ -112,6 +112,8 @@ fn expired_nodes_suggest_an_expired_ca_only_if_they_have_not_outlived_it() {
         let mut case = renewed(CA_END + Duration::days(start));
         case.fail_with(&Error::CertificateExpired);
         assert_eq!(case.refusals(), refusals);
+        case.input.project.allows_expired_cas = true;
+        assert_eq!(case.refusals(), []);
     }
 }
 
