@@ -89,6 +89,8 @@ const ERROR_PHRASES: &[(&str, Variant)] = &[
     ("instantiation policy violation", Error::Denied),
     ("status=FORBIDDEN", Error::Denied),
     ("Failed to authorize invocation", Error::Denied),
+    // An expired administrator can still sign an update, if another identity sends it.
+    ("client identity expired", Error::Denied),
     ("already exists", Error::AlreadyExists),
     ("already successfully installed", Error::AlreadyExists),
     (" exists)", Error::AlreadyExists),
@@ -372,6 +374,8 @@ mod tests {
         ));
         assert!(matches!(of(400, "invalid join block"), Error::Refused(_)));
         assert!(matches!(of(403, ""), Error::Denied(_)));
+        let expired = of(400, "broadcast client identity expired");
+        assert!(matches!(expired, Error::Denied(_)));
         assert!(matches!(
             of(400, "channel creation request not allowed"),
             Error::NotFound(_)
