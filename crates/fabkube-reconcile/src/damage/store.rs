@@ -8,9 +8,6 @@ use crate::observed::{PrivateLedger, PrivateStore, StoreError};
 use fabkube_desired::{Desired, DesiredNode};
 use fabkube_network::{FabricVersion, JoinBy, Role};
 
-/// The first release with `peer node reset`, for which Fabric learned to use a store again.
-const FIRST_TO_REUSE_STORES: FabricVersion = FabricVersion::new(1, 4, 2);
-
 /// What is wrong with a peer's `store`; `None` if it is intact. Otherwise, the peer's state may have
 /// the last copy of its private data, and a rebuild would delete that in vain.
 pub fn store_fault(peer: &DesiredNode, store: &Result<PrivateStore, StoreError>) -> Option<String> {

@@ -19,11 +19,11 @@ use std::collections::BTreeSet;
 /// they could pass a fork on to another peer.
 const PEER_LEDGERS: [&str; 3] = ["snapshots", "transientstore", "ledgersData"];
 
-/// What is left of [`PEER_LEDGERS`] without [`PEER_DATABASES`] and the private data. The list of
-/// channels goes last: a join would fail at old blocks, and Fabric then deletes the private data.
-const PEER_BLOCKS: [&str; 6] = [
+/// What is left of [`PEER_LEDGERS`] without [`PEER_DATABASES`] and the private data, including that
+/// of uncommitted transactions. The list of channels goes last: a join would fail at old blocks, and
+/// Fabric then deletes the private data.
+const PEER_BLOCKS: [&str; 5] = [
     "snapshots",
-    "transientstore",
     "ledgersData/couchdbRedoLogs",
     "ledgersData/fileLock",
     "ledgersData/chains",
