@@ -45,7 +45,7 @@ pub use keys::KeyDir;
 pub use links::path_to_enclosing_project;
 pub use named_path::UserPath;
 pub use redirected::RedirectedFile;
-pub use revision::{Revision, RevisionError};
+pub use revision::{Extent, Revision, RevisionError};
 pub use secret_bytes::SecretBytes;
 pub use size_limit::SizeLimit;
 pub use write::{FileMode, IfExists, NewFile, Staging};

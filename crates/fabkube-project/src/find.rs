@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
 /// The maximum depth of subfolders to search.
-const MAX_SEARCH_DEPTH: usize = 3;
+pub const MAX_SEARCH_DEPTH: usize = 3;
 /// The folders with generated files, which are not searched.
 const GENERATED_FOLDERS: &[&str] = &[
     "channel-artifacts",

@@ -1,6 +1,7 @@
 //! BASE as a git revision.
 
 use crate::support::{Project, Ran, program, stdout_of, write_program};
+use sha2::{Digest, Sha256};
 use std::process::Command;
 
 fn git(project: &Project, arguments: &str) -> String {
@@ -149,4 +150,165 @@ fn it_opens_no_key_and_no_socket_and_runs_no_filter_or_hook_with_strace() {
     }
     assert_eq!(project.state(), before);
     assert!(scratch.tree("tmp").is_empty());
+}
+
+/// A repository with a small project in `net/`, which is committed.
+fn small_repository(init_options: &str) -> Project {
+    let repository = Project::empty();
+    repository.ok(&format!(
+        "init net --org Org1 --peers 1 --orderers 1{init_options}"
+    ));
+    git(&repository, "init -b main");
+    repository.ok("render -C net --secrets omit");
+    commit(&repository);
+    repository
+}
+
+/// Runs the first command that the help of a report suggests.
+fn follow_help(project: &Project, report: &str) {
+    let (_, help) = report.split_once("help: ").unwrap();
+    let command = help.split('`').nth(1).unwrap();
+    git(project, command.strip_prefix("git ").unwrap());
+}
+
+#[test]
+#[ignore = "needs git"]
+fn only_the_files_of_the_project_are_read_with_git() {
+    let repository = small_repository("");
+    repository.write("net/docs/a.txt", "inside");
+    repository.write("app/a.txt", "outside");
+    commit(&repository);
+    // A clone fails only for the objects that are read.
+    for file in ["net/docs/a.txt", "app/a.txt", "app"] {
+        let id = git(&repository, &format!("rev-parse HEAD:{file}"));
+        let (dir, name) = id.trim().split_at(2);
+        repository.remove(&format!(".git/objects/{dir}/{name}"));
+    }
+    assert_contains!(repository.stdout("diff -C net"), "nothing needs");
+}
+
+#[test]
+#[ignore = "needs git"]
+fn each_sample_equals_its_commit_with_git() {
+    for name in ["chaincode", "docker", "kafka", "production", "parties/mill"] {
+        let project = Project::other_sample_with_stores(name);
+        git(&project, "init");
+        commit(&project);
+        let report = project.stdout("diff --accept pipe");
+        assert_contains!(report, "healthy\n\nnothing needs");
+    }
+}
+
+#[test]
+#[ignore = "needs git"]
+fn base_follows_its_own_links_and_has_the_files_that_options_name_with_git() {
+    let repository = small_repository("");
+    let link = |target: &str| {
+        let _ = std::fs::remove_file(repository.join("prod.yaml"));
+        std::os::unix::fs::symlink(target, repository.join("prod.yaml")).unwrap();
+    };
+    repository.write("sizes/large.yaml", "orderer: {storage: {size: 50Gi}}");
+    repository.write("sizes/small.yaml", "orderer: {storage: {size: 20Gi}}");
+    repository.write("own.secret.yaml", "orderer: {logSpec: debug}");
+    link("sizes/large.yaml");
+    git(&repository, "add --force own.secret.yaml");
+    commit(&repository);
+
+    let command = "diff -C net -f prod.yaml -f own.secret.yaml";
+    assert_contains!(repository.stdout(command), "healthy\n\nnothing needs");
+    link("sizes/small.yaml");
+    assert_contains!(
+        repository.fabkube(command).wrong().stdout,
+        "cannot shrink from 50Gi to 20Gi"
+    );
+}
+
+#[test]
+#[ignore = "needs git"]
+fn a_pointer_of_lfs_stands_for_the_file_with_its_hash_with_git() {
+    const FILE: &str = "net/chaincode/library.jar";
+    let repository = small_repository(" --sample go");
+    let digest = hex::encode(Sha256::digest("content"));
+    repository.write(
+        FILE,
+        &format!("version https://git-lfs.github.com/spec/v1\noid sha256:{digest}\nsize 7\n"),
+    );
+    commit(&repository);
+
+    repository.write(FILE, "content");
+    assert_contains!(repository.stdout("diff -C net"), "nothing needs");
+    repository.write(FILE, "changed");
+    let ran = repository.fabkube("diff -C net");
+    assert_eq!(ran.code, 2, "{ran:?}");
+    assert_contains!(ran.stdout, "library.jar` is in Git LFS");
+}
+
+#[test]
+#[ignore = "needs git"]
+fn the_help_for_a_partial_clone_works_with_git() {
+    let repository = small_repository("");
+    repository.append("net/values.yaml", "orderer: {logSpec: debug}\n");
+    commit(&repository);
+    git(&repository, "config uploadpack.allowFilter true");
+    let clone = Project::empty();
+    let url = format!("file://{}", repository.path().display());
+    git(&clone, &format!("clone --filter=blob:none {url} ."));
+
+    let report = clone.fabkube("diff -C net HEAD~").stdout;
+    assert_contains!(report, "lacks its version of `net/values.yaml`");
+    follow_help(&clone, &report);
+    assert_contains!(clone.stdout("diff -C net HEAD~"), "→ debug");
+}
+
+#[test]
+#[ignore = "needs git"]
+fn the_help_for_a_shallow_submodule_works_with_git() {
+    let repository = repository();
+    repository.write("code/more.go", "package main\n");
+    git(&repository, "-C code add --all");
+    git(&repository, "-C code commit -m more");
+    let url = |dir: &str| format!("file://{}", repository.join(dir).display());
+    git(
+        &repository,
+        &format!("config -f .gitmodules submodule.code.url {}", url("code")),
+    );
+    commit(&repository);
+    let clone = Project::empty();
+    git(
+        &clone,
+        &format!(
+            "clone --recurse-submodules --shallow-submodules {} .",
+            url("")
+        ),
+    );
+
+    let report = clone.fabkube("diff -C network HEAD~").stdout;
+    assert_contains!(report, "lacks its commit");
+    follow_help(&clone, &report);
+    assert_contains!(clone.stdout("diff -C network HEAD~"), "+ build image");
+}
+
+#[test]
+#[ignore = "needs git"]
+fn a_foreign_owner_and_a_missing_temporary_folder_have_their_helps_with_git() {
+    let repository = small_repository("");
+    for (variable, value, help) in [
+        (
+            "GIT_TEST_ASSUME_DIFFERENT_OWNER",
+            "1",
+            "--add safe.directory",
+        ),
+        ("TMPDIR", "missing", "set `TMPDIR`"),
+        ("PATH", "missing", "install git"),
+    ] {
+        let mut command = repository.command();
+        command.args(["diff", "-C", "net"]).env(variable, value);
+        // The settings of a user can trust all folders.
+        command
+            .env("GIT_CONFIG_GLOBAL", "/dev/null")
+            .env("GIT_CONFIG_NOSYSTEM", "1");
+        let ran = Ran::new(command.output().unwrap());
+        assert_eq!(ran.code, 2, "{ran:?}");
+        assert_contains!(ran.stdout, help);
+    }
 }

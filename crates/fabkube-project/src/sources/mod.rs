@@ -82,6 +82,10 @@ impl From<Stop> for Error {
     }
 }
 
+/// The folders in which a chaincode without `path` has a subfolder with its name, as PIVT's scripts
+/// expect. They are relative to network.yaml: PIVT's samples share the second one.
+pub const DEFAULT_SOURCE_DIRS: [&str; 2] = ["chaincode", "../chaincode"];
+
 /// The list of a chaincode's files that the image builder gets.
 #[derive(Clone, Debug)]
 pub struct BuildContext {

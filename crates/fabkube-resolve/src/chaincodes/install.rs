@@ -11,16 +11,13 @@ use fabkube_network::{
 };
 use fabkube_project::choices::{RuntimeKind, Sharing};
 use fabkube_project::non_empty_text;
+use fabkube_project::sources::DEFAULT_SOURCE_DIRS;
 use fabkube_project::sources::SourceFolder;
 use fabkube_yaml::Spanned;
 use std::path::Path;
 
 /// The language of a chaincode that sets none, as in PIVT's charts.
 const DEFAULT_LANGUAGE: Language = Language::Node;
-
-/// The folders in which a chaincode without `path` has a subfolder with its name, as PIVT's scripts
-/// expect. They are relative to network.yaml: PIVT's samples share the second one.
-const DEFAULT_SOURCE_DIRS: [&str; 2] = ["chaincode", "../chaincode"];
 
 /// How peers run one chaincode.
 #[derive(Clone, Copy, PartialEq, Eq)]

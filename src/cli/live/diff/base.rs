@@ -1,17 +1,21 @@
 //! Finds the files of BASE that correspond to a network of the user's project.
 
+use super::copy;
 use fabkube_deploy::forecast::Files;
+use fabkube_diagnostics::command::shell_quoted_path;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
-use fabkube_fs::{Dir, Revision, RevisionError, VERSION_FILE};
+use fabkube_fs::{Dir, Extent, Revision, RevisionError, VERSION_FILE};
 use fabkube_project::{Project, SetOption, environments, find, version};
 use fabkube_yaml::SetKind;
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 const LOCK_FILE: &str = "fabkube.lock";
 
 /// The earlier files of a project.
 pub(super) struct Base {
+    /// BASE, as the user has named it.
+    name: String,
     /// The folder of the project in BASE. A revision may lack it.
     dir: PathBuf,
     /// The real path of the user's project.
@@ -33,19 +37,39 @@ impl Base {
             !name.starts_with(['.', '/'])
                 && Dir::at_any_path(".".as_ref()).is_ok_and(|dir| dir.tracks(first_part.as_ref()))
         };
-        Ok(match Revision::read(&project_dir, name) {
-            Ok(revision) => Ok(Self {
-                dir: revision.copy_of(&head_dir).unwrap_or_default(),
-                head_dir,
-                revision: Some(revision),
-            }),
-            Err(_) if Path::new(name).is_dir() && !is_committed() => Ok(Self {
-                dir: Dir::at_any_path(name.as_ref())?.real_path().to_owned(),
-                head_dir,
-                revision: None,
-            }),
-            Err(error) => Err(unreadable_problem(name, &error)),
-        })
+        let mut base = Self {
+            name: name.to_owned(),
+            dir: PathBuf::new(),
+            head_dir,
+            revision: None,
+        };
+        match Revision::open(&project_dir, name) {
+            Ok(revision) => base.revision = Some(revision),
+            Err(_) if Path::new(name).is_dir() && !is_committed() => {
+                base.dir = Dir::at_any_path(name.as_ref())?.real_path().to_owned();
+                return Ok(Ok(base));
+            }
+            Err(error) => return Ok(Err(unreadable_problem(name, &error))),
+        }
+
+        let result = base.counterpart(&head.dir, Extent::File).and_then(|dir| {
+            base.dir = dir.unwrap_or_default();
+            base.read(|revision| copy::project(revision, &base.dir))
+        });
+        Ok(result.map(|()| base))
+    }
+
+    /// Reads from the revision. A folder has all its files anyway.
+    fn read<T: Default>(
+        &self,
+        read: impl FnOnce(&Revision) -> Result<T, RevisionError>,
+    ) -> Result<T, Problem> {
+        match &self.revision {
+            Some(revision) => {
+                read(revision).map_err(|error| unreadable_problem(&self.name, &error))
+            }
+            None => Ok(T::default()),
+        }
     }
 
     /// The files with which the network of `head` runs; `None` if it is new. Fails if it may run
@@ -55,36 +79,42 @@ impl Base {
             return self.check_is_new(&head.project).map(|()| None);
         };
 
-        let head_project = &head.project;
-        let in_base = |path: &PathBuf| self.path_in_base(path);
+        let mut templates_dir = head.templates_dir.clone();
         let mut project = Project {
             dir: network.dir,
             environment: network.environment,
-            explicit_configtx_file: head_project.explicit_configtx_file.as_ref().map(in_base),
-            explicit_network_file: head_project.explicit_network_file.as_ref().map(in_base),
-            crypto_dir_override: None,
             is_crypto_dir_guessed: false,
-            artifacts_dir: head_project.artifacts_dir.as_ref().map(in_base),
-            ..head_project.clone()
+            ..head.project.clone()
         };
-        for file in &mut project.explicit_crypto_config_files {
-            *file = in_base(file);
+        if head.project.is_crypto_dir_guessed {
+            project.crypto_dir_override = None;
         }
-        for file in &mut project.extra_values_files {
-            if !head_project.piped_values.contains_key(file) {
-                *file = in_base(file);
-            }
+        let is_piped = |file: &PathBuf| head.project.piped_values.contains_key(file);
+        let named_paths = project
+            .extra_values_files
+            .iter_mut()
+            .filter(|file| !is_piped(file))
+            .chain(&mut project.explicit_crypto_config_files)
+            .chain(&mut project.explicit_configtx_file)
+            .chain(&mut project.explicit_network_file)
+            .chain(&mut project.crypto_dir_override)
+            .chain(&mut project.artifacts_dir)
+            .chain(&mut templates_dir);
+        for path in named_paths {
+            *path = self.path_in_base(path)?;
         }
         for option in &mut project.set_options {
-            self.move_files_of(option);
+            self.move_files_of(option)?;
         }
-        project.crypto_dir_override = match &head_project.crypto_dir_override {
-            Some(dir) if !head_project.is_crypto_dir_guessed => Some(in_base(dir)),
-            _ => find::guess_crypto_dir(&project),
-        };
+
+        self.read(|revision| copy::named_by(revision, &project))?;
+        if project.crypto_dir_override.is_none() {
+            project.crypto_dir_override = find::guess_crypto_dir(&project);
+            self.read(|revision| revision.copy(&project.crypto_dir(), Extent::Tree))?;
+        }
         Ok(Some(Files {
             project,
-            templates_dir: head.templates_dir.as_ref().map(in_base),
+            templates_dir,
         }))
     }
 
@@ -117,19 +147,27 @@ impl Base {
             return Ok(Some(networks.swap_remove(index)));
         }
 
-        for dir in self
-            .revision
-            .iter()
-            .flat_map(|files| files.dirs_with(LOCK_FILE))
-        {
-            let environment = environments::project_of_environment_dir(&dir);
-            networks.push(environment.unwrap_or_else(|| Project::in_dir(&dir)));
-        }
         let head_cas = ca_keys(head)?;
         for network in networks {
             if !ca_keys(&network)?.is_disjoint(&head_cas) {
                 return Ok(Some(network));
             }
+        }
+
+        let is_lock = |name: &str| name == LOCK_FILE;
+        for lock in self.read(|revision| revision.find(revision.root(), usize::MAX, is_lock))? {
+            self.read(|revision| revision.copy(&lock, Extent::File))?;
+            let dir = fabkube_fs::parent(&lock);
+            if ca_keys(&Project::in_dir(dir))?.is_disjoint(&head_cas) {
+                continue;
+            }
+            let parent_dir = fabkube_fs::parent(dir);
+            if parent_dir.ends_with("environments") {
+                self.read(|revision| copy::project(revision, fabkube_fs::parent(parent_dir)))?;
+            }
+            self.read(|revision| copy::project(revision, dir))?;
+            let environment = environments::project_of_environment_dir(dir);
+            return Ok(Some(environment.unwrap_or_else(|| Project::in_dir(dir))));
         }
         Ok(None)
     }
@@ -168,42 +206,80 @@ impl Base {
 
     /// Whether a path from the command line applies to both sides, because BASE cannot have it.
     pub(super) fn shares(&self, path: &Path) -> bool {
-        self.path_in_base(path) == path
+        self.path_in_base(path).is_ok_and(|copy| copy == path)
     }
 
     /// The copy in BASE of a path from the command line. A path that BASE cannot have stays as it
     /// is, and so applies to both sides.
-    fn path_in_base(&self, path: &Path) -> PathBuf {
-        let copy = Dir::at_any_path(path).ok().and_then(|resolved| {
-            let real_path = resolved.real_path();
-            match &self.revision {
-                Some(revision) => revision.copy_of(real_path),
-                None => Some(self.dir.join(real_path.strip_prefix(&self.head_dir).ok()?)),
-            }
-        });
-        match copy {
+    fn path_in_base(&self, path: &Path) -> Result<PathBuf, Problem> {
+        Ok(match self.counterpart(path, Extent::Named)? {
             Some(copy) if copy.exists() || !is_ignored_by_git(path) => copy,
             _ => path.to_owned(),
+        })
+    }
+
+    /// The place in BASE of a path from the command line, where it need not exist; `None` if it is
+    /// outside the repository, or outside the project if BASE is a folder.
+    fn counterpart(&self, path: &Path, extent: Extent) -> Result<Option<PathBuf>, Problem> {
+        let (head_root, base_root) = match &self.revision {
+            Some(revision) => (revision.work_tree(), revision.root()),
+            None => (&*self.head_dir, &*self.dir),
+        };
+        // BASE follows its own links. Today's links count only if it lacks the path.
+        let real_path = Dir::at_any_path(path)
+            .ok()
+            .map(|dir| dir.real_path().to_owned());
+        let mut counterpart = None;
+        for candidate in resolve_outside(head_root, path)
+            .into_iter()
+            .chain(real_path)
+        {
+            if let Ok(relative_path) = candidate.strip_prefix(head_root) {
+                let copy = base_root.join(relative_path);
+                self.read(|revision| revision.copy(&copy, extent))?;
+                if copy.symlink_metadata().is_ok() {
+                    return Ok(Some(copy));
+                }
+                counterpart = Some(copy);
+            }
         }
+        Ok(counterpart)
     }
 
     /// Lets each `PATH=FILE` of a `--set-file` name the file of BASE.
-    fn move_files_of(&self, option: &mut SetOption) {
+    fn move_files_of(&self, option: &mut SetOption) -> Result<(), Problem> {
         if option.kind != SetKind::File {
-            return;
+            return Ok(());
         }
-        let assignments: Vec<_> = option
-            .text
-            .split(',')
-            .map(|assignment| match assignment.split_once('=') {
+        let mut assignments = Vec::new();
+        for assignment in option.text.split(',') {
+            assignments.push(match assignment.split_once('=') {
                 Some((key, file)) => {
-                    format!("{key}={}", self.path_in_base(file.as_ref()).display())
+                    format!("{key}={}", self.path_in_base(file.as_ref())?.display())
                 }
                 None => assignment.to_owned(),
-            })
-            .collect();
+            });
+        }
         option.text = assignments.join(",");
+        Ok(())
     }
+}
+
+/// An absolute path in which only the links outside of `root` are resolved.
+fn resolve_outside(root: &Path, path: &Path) -> Option<PathBuf> {
+    let real = |path: &Path| Some(Dir::at_any_path(path).ok()?.real_path().to_owned());
+    let mut resolved = real(".".as_ref())?;
+    for component in path.components() {
+        match component {
+            Component::CurDir => {}
+            Component::ParentDir => {
+                resolved.pop();
+            }
+            Component::Normal(name) if resolved.starts_with(root) => resolved.push(name),
+            _ => resolved = real(&resolved.join(component))?,
+        }
+    }
+    Some(resolved)
 }
 
 fn is_ignored_by_git(path: &Path) -> bool {
@@ -244,13 +320,40 @@ fn unreadable_part_problem(part: &str) -> Problem {
 }
 
 fn unreadable_problem(name: &str, error: &RevisionError) -> Problem {
+    let git_in = |dir: &Path| format!("git -C {}", shell_quoted_path(dir.display()));
+    let checkout = "check out BASE with `git worktree add`, and name the project's folder there";
     let help = match error {
-        RevisionError::NoRepository => "name a folder with the deployed files instead",
-        RevisionError::ShallowClone => {
-            "run `git fetch --unshallow`; in CI, check out with `fetch-depth: 0` or `GIT_DEPTH: 0`"
+        RevisionError::NoRepository => "name a folder with the deployed files instead".to_owned(),
+        RevisionError::NoGit(_) => {
+            "install git, or name a folder with the deployed files".to_owned()
         }
-        RevisionError::NotFound | RevisionError::Unreadable(_) => {
-            "fetch the deployed commit with `git fetch`, and name it, or name a folder with its files"
+        RevisionError::ForeignOwner(dir) => format!(
+            "if you trust that user, run `git config --global --add safe.directory {}`",
+            shell_quoted_path(dir.display())
+        ),
+        RevisionError::NotFound => "fetch the deployed commit with `git fetch`, and name it, or \
+                                    name a folder with its files"
+            .to_owned(),
+        RevisionError::ShallowClone => "run `git fetch --unshallow`; in CI, check out with \
+                                        `fetch-depth: 0` or `GIT_DEPTH: 0`"
+            .to_owned(),
+        RevisionError::PartialClone { repository, .. } => format!(
+            "run `{} fetch --refetch --no-filter`; in CI, check out without a filter",
+            git_in(repository)
+        ),
+        RevisionError::IncompleteSubmodule { dir, is_shallow } => {
+            let option = if *is_shallow { " --unshallow" } else { "" };
+            format!("run `{} fetch{option}`", git_in(dir))
+        }
+        RevisionError::LfsPointer(_) => {
+            format!("run `git lfs pull`; if your change edits that file, {checkout}")
+        }
+        RevisionError::TooLarge => checkout.to_owned(),
+        RevisionError::Unwritable { .. } => {
+            "set `TMPDIR` to a writable folder with free space".to_owned()
+        }
+        RevisionError::Git(_) => {
+            "check the repository with `git fsck`, or clone it again".to_owned()
         }
     };
     Problem::new(

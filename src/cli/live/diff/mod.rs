@@ -2,6 +2,7 @@
 //! the planner, but no cluster.
 
 mod base;
+mod copy;
 mod groups;
 mod report;
 
