@@ -8,7 +8,7 @@ use crate::labels::{
 use crate::manifests::{ESSENTIAL_KINDS, EXTERNAL_SECRET, Manifests, PRUNED_KINDS, resource_api};
 use crate::tools::{self, AppliedManifest};
 use crate::write::WriteMode;
-use crate::{Cluster, Error, additions, objects, run_concurrently, secrets};
+use crate::{Cluster, Error, additions, objects, openings, run_concurrently, secrets};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_desired::ObjectKey;
 use fabkube_network::{names, parse_quantity};
@@ -101,6 +101,16 @@ fn find_owner<'a>(live_object: &'a Value, manifest: &Value, network: &str) -> Ow
     }
 }
 
+fn in_namespace<'a>(
+    objects: &'a BTreeMap<ObjectKey, Value>,
+    namespace: &'a str,
+) -> impl Iterator<Item = &'a Value> {
+    objects
+        .iter()
+        .filter(move |(object, _)| object.key.namespace == namespace)
+        .map(|(_, value)| value)
+}
+
 /// Whether an object redirects to a node of another company.
 fn redirects_to_external_node(object: &Value) -> bool {
     label_value(object, "app.kubernetes.io/component") == names::EXTERNAL_NODE
@@ -145,8 +155,8 @@ impl Cluster {
         self.add_pod_refusals(manifests, &mut object_states).await?;
 
         // Only the objects without a manifest are left.
-        for (object_key, live_object) in live_objects {
-            let component = label_value(&live_object, names::COMPONENT_LABEL).to_owned();
+        for (object_key, live_object) in &live_objects {
+            let component = label_value(live_object, names::COMPONENT_LABEL).to_owned();
             // An owned object is not extra: its controller has only copied the labels to it.
             let has_owner = !live_object["metadata"]["ownerReferences"].is_null();
             let is_deleting = !live_object["metadata"]["deletionTimestamp"].is_null();
@@ -156,8 +166,18 @@ impl Cluster {
                 && object_key.kind != EXTERNAL_SECRET
                 && component != BOOKKEEPING_COMPONENT;
             if is_extra {
-                let org = label_value(&live_object, "org").to_owned();
-                object_states.insert(object_key, ObjectState::Extra { org, component });
+                let namespace = &object_key.key.namespace;
+                let state = ObjectState::Extra {
+                    org: label_value(live_object, "org").to_owned(),
+                    component,
+                    guards_pods: object_key.kind == "NetworkPolicy"
+                        && openings::guards_pods(
+                            live_object,
+                            in_namespace(&manifests.by_key, namespace),
+                            in_namespace(&live_objects, namespace),
+                        ),
+                };
+                object_states.insert(object_key.clone(), state);
             }
         }
         Ok(object_states)
@@ -363,6 +383,7 @@ impl Cluster {
                 // Kustomize overlay, or take over fields that Helm then refuses to change.
                 is_unowned: owner == Owner::Unknown || applying_tool.is_some(),
                 applying_tool,
+                opening: openings::opening(&live_object, manifest),
                 last_writer: last_writer(&live_object).map(str::to_owned),
                 ..change
             }),

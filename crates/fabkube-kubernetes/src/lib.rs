@@ -26,6 +26,7 @@ mod login;
 mod logs;
 mod manifests;
 mod objects;
+mod openings;
 pub mod offline;
 mod pod_status;
 mod proxy;

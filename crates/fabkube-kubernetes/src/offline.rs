@@ -3,8 +3,8 @@
 use crate::inventory::keep_live_claim_templates;
 use crate::labels::{NETWORK_LABEL, array_items, label_value};
 use crate::manifests::PRUNED_KINDS;
-use crate::objects;
 use crate::workloads::{is_managed_by_fabkube, to_observed_workload};
+use crate::{objects, openings};
 use fabkube_desired::NamespacedName;
 use fabkube_network::{names, parse_quantity};
 use fabkube_reconcile::observed::{ObjectChange, ObjectState, ObservedPod, ObservedWorkload};
@@ -49,16 +49,38 @@ const FROZEN_FIELDS: &str = "immutable data binaryData";
 /// StatefulSet only for the names, labels, sizes and classes of its templates.
 const FIXED_CLAIM_FIELDS: [&str; 2] = ["/metadata/annotations", "/spec"];
 
-/// The state of an object that the manifests no longer have; `None` if `apply` never deletes it.
-pub fn state_of_removed(manifest: &Manifest) -> Option<ObjectState> {
-    let is_pruned = PRUNED_KINDS.iter().any(|(kind, _)| *kind == manifest.kind);
-    is_pruned.then(|| {
-        let object = to_json(manifest);
-        ObjectState::Extra {
-            org: label_value(&object, "org").to_owned(),
-            component: label_value(&object, names::COMPONENT_LABEL).to_owned(),
-        }
-    })
+/// The states of the `removed` objects, in their order; `None` for those that `apply` never deletes.
+/// `remaining` are the new manifests.
+pub fn states_of_removed(
+    removed: &[&Manifest],
+    remaining: &[&Manifest],
+) -> Vec<Option<ObjectState>> {
+    let guards_pods = |policy: &Manifest| {
+        let [remaining, leaving] = [remaining, removed].map(|manifests| {
+            let may_be_selected = |manifest: &&&Manifest| {
+                manifest.namespace == policy.namespace
+                    && (manifest.is_workload()
+                        || matches!(&*manifest.kind, "CronJob" | "DaemonSet" | "Job"))
+            };
+            let workloads = manifests.iter().filter(may_be_selected);
+            workloads
+                .map(|manifest| to_json(manifest))
+                .collect::<Vec<_>>()
+        });
+        openings::guards_pods(&to_json(policy), &remaining, &leaving)
+    };
+    let state_of = |manifest: &&Manifest| {
+        let is_pruned = PRUNED_KINDS.iter().any(|(kind, _)| *kind == manifest.kind);
+        is_pruned.then(|| {
+            let object = to_json(manifest);
+            ObjectState::Extra {
+                org: label_value(&object, "org").to_owned(),
+                component: label_value(&object, names::COMPONENT_LABEL).to_owned(),
+                guards_pods: manifest.kind == "NetworkPolicy" && guards_pods(manifest),
+            }
+        })
+    };
+    removed.iter().map(state_of).collect()
 }
 
 /// The state of the object `old`, whose new manifest differs in the fields with these paths.
@@ -81,6 +103,7 @@ pub fn state_of_changed(old: &Value, new: &Value, fields: Vec<String>) -> Object
         None => ObjectState::Changed(ObjectChange {
             fields,
             outdated_claim_templates,
+            opening: openings::opening(old, new),
             ..ObjectChange::default()
         }),
     }

@@ -71,10 +71,23 @@ pub enum Harm {
     DeletesInUnlistedNamespace { namespace: String },
     /// Takes over an object that fabkube has not created.
     TakesOverObject,
+    /// Lets more clients reach running pods, as a forgotten values file would.
+    OpensNetwork(Opening),
     /// Upgrades a node from Fabric 1.4, which cannot be undone.
     UpgradesFromFabric1,
     /// Changes the consensus type of a channel, which cannot be undone.
     ChangesConsensus,
+}
+
+/// How a change of an object lets more clients in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Opening {
+    /// A node no longer requires client certificates.
+    EndsMutualTls,
+    /// A rule of a NetworkPolicy loses its `from`.
+    AdmitsEverybody,
+    /// A NetworkPolicy is deleted, but its pods stay.
+    DropsPolicy,
 }
 
 /// A [`Harm`] in one particular change.
@@ -130,6 +143,7 @@ impl Harm {
             Self::RemovesChaincodeServer { .. } => "remove-server",
             Self::DeletesInUnlistedNamespace { .. } => "delete-elsewhere",
             Self::TakesOverObject => "take-over",
+            Self::OpensNetwork(_) => "open-network",
             Self::UpgradesFromFabric1 => "upgrade",
             Self::ChangesConsensus => "consensus",
         }
@@ -242,10 +256,21 @@ impl fmt::Display for Harm {
             Self::TakesOverObject => {
                 f.write_str("takes over an object that fabkube has not created")
             }
+            Self::OpensNetwork(opening) => opening.fmt(f),
             Self::UpgradesFromFabric1 => f.write_str("an upgrade from Fabric 1.4 cannot be undone"),
             Self::ChangesConsensus => {
                 f.write_str("a change of the consensus type cannot be undone")
             }
         }
+    }
+}
+
+impl fmt::Display for Opening {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::EndsMutualTls => "switches off mutual TLS, so clients need no TLS certificate",
+            Self::AdmitsEverybody => "admits everybody to a port that only some could reach",
+            Self::DropsPolicy => "takes a NetworkPolicy from pods that keep running",
+        })
     }
 }

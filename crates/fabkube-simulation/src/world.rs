@@ -341,7 +341,11 @@ impl World {
             _ if !input.scope().objects().contains(&object(name)) => {
                 let org = org(name).into();
                 let component = Files::component(name).into();
-                return ObjectState::Extra { org, component };
+                return ObjectState::Extra {
+                    org,
+                    component,
+                    guards_pods: false,
+                };
             }
             Some((orderer, "tls")) => self.secrets[orderer] == self.files.key(orderer),
             Some(_) => true,

@@ -98,7 +98,7 @@ pub const EDITS: &[Edit] = &[
     edit("a collection's peer count", "apply", |files| files.chaincode["collections"][0]["maxPeerCount"] = 2.into()).piped_by_image(),
     edit("larger volumes", "apply", |files| files.values["peer"]["storage"]["size"] = "20Gi".into()).beyond_record(),
     edit("CouchDB", "apply", |files| files.values["peer"]["stateDatabase"] = "couchdb".into()).beyond_record(),
-    edit("no network policies", "apply", |files| files.values["networkPolicies"] = json!({"enabled": false, "protectServers": false})).beyond_record(),
+    edit("no network policies", "destructive", |files| files.values["networkPolicies"] = json!({"enabled": false, "protectServers": false})).beyond_record(),
     edit("a peer from a snapshot", "apply", |files| {
         files.orgs.insert(1, 3);
         files.values["peer"]["joinBy"] = "snapshot".into();

@@ -2,6 +2,7 @@
 
 mod base;
 mod edits;
+mod openings;
 mod refusals;
 mod renewal;
 mod reports;

@@ -98,12 +98,24 @@ impl Differences {
             states.insert(object.clone(), state);
         }
 
-        for (object, old) in &base.manifests.network {
-            if head.manifests.get(object).is_none()
-                && let Some(state) = offline::state_of_removed(&old.manifest)
-            {
-                states.insert(object.clone(), state);
-            }
+        let (objects, removed): (Vec<_>, Vec<_>) = base
+            .manifests
+            .network
+            .iter()
+            .filter(|(object, _)| head.manifests.get(object).is_none())
+            .map(|(object, old)| (object, &old.manifest))
+            .unzip();
+        let remaining: Vec<_> = head
+            .manifests
+            .network
+            .values()
+            .map(|new| &new.manifest)
+            .collect();
+        for (object, state) in objects
+            .into_iter()
+            .zip(offline::states_of_removed(&removed, &remaining))
+        {
+            states.extend(state.map(|state| (object.clone(), state)));
         }
         states
     }

@@ -16,6 +16,7 @@ pub use secrets::{Controller, SecretFault, StaleSecret};
 pub use workload::{ObservedPod, ObservedWorkload, PodState, Revision};
 
 use crate::RunScope;
+use crate::hazard::Opening;
 use crate::record::{PublishedSignature, Record};
 use fabkube_channel::{Comparison, ForeignRight, Membership, RunningConfig};
 use fabkube_desired::{
@@ -172,6 +173,8 @@ pub enum ObjectState {
     Extra {
         org: String,
         component: String,
+        /// Whether it is a NetworkPolicy whose pods stay.
+        guards_pods: bool,
     },
 }
 
@@ -187,6 +190,8 @@ pub struct ObjectChange {
     pub applying_tool: Option<&'static str>,
     /// The field manager that has last changed the object; `None` if that is fabkube, or unknown.
     pub last_writer: Option<String>,
+    /// How the manifest would open the network to more clients.
+    pub opening: Option<Opening>,
     /// The names of a StatefulSet's claim templates, if these templates differ. They are
     /// immutable.
     pub outdated_claim_templates: Option<Vec<String>>,

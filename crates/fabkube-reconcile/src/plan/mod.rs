@@ -34,6 +34,7 @@ mod joins;
 mod keys;
 mod marks;
 mod migration;
+mod object_warnings;
 mod objects;
 mod packages;
 mod private_data;
@@ -171,8 +172,8 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
 fn warnings<'a>(planner: &Planner<'a>, views: &[ChannelView<'a>]) -> Vec<Problem> {
     let observed = planner.observed;
     let project = &planner.input.project;
-    let mut warnings = objects::trial_pod_warnings(observed);
-    warnings.extend(objects::clashing_budget_warnings(observed));
+    let mut warnings = object_warnings::trial_pod_warnings(observed);
+    warnings.extend(object_warnings::clashing_budget_warnings(observed));
     warnings.extend(observed.foreign_field_warnings());
     warnings.extend(
         views

@@ -5,7 +5,7 @@ use super::draft::Plan;
 use super::planner::Planner;
 use super::view::ChannelView;
 use crate::action::{Action, Effect, Step};
-use crate::hazard::Harm;
+use crate::hazard::{Harm, Opening};
 use crate::observed::{ObjectChange, ObjectState, PackageUse};
 use fabkube_desired::{CouchDbLocation, NamespacedName, ObjectKey};
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
@@ -319,6 +319,13 @@ impl<'a> Planner<'a> {
                 }
             }
 
+            if let Some(ObjectState::Extra {
+                guards_pods: true, ..
+            }) = self.observed.inventory.objects.get(object)
+            {
+                let harm = Harm::OpensNetwork(Opening::DropsPolicy);
+                step = step.with_hazard(harm.identified_by(&hazard_id_parts));
+            }
             if !project_namespaces.contains(key.namespace.as_str()) {
                 step.subject = key.qualified();
                 let namespace = key.namespace.clone();
@@ -390,7 +397,7 @@ impl<'a> Planner<'a> {
         let project = &self.input.project;
         let mut objects = Vec::new();
         for (object, state) in &self.observed.inventory.objects {
-            if let ObjectState::Extra { org, component } = state
+            if let ObjectState::Extra { org, component, .. } = state
                 && self.scope.manages(org)
                 && project.can_own(self.desired, &object.key.namespace, component)
             {
@@ -475,6 +482,10 @@ fn apply_step(
             // Kubernetes cannot update the claim templates of a StatefulSet.
             step.action = Action::Recreate(object.clone());
         }
+        if let Some(opening) = change.opening {
+            let harm = Harm::OpensNetwork(opening);
+            step = step.with_hazard(harm.identified_by(&[kind, &key.qualified()]));
+        }
         if change.is_unowned {
             step.subject = key.qualified();
             step = step.with_hazard(Harm::TakesOverObject.identified_by(&[kind, &key.qualified()]));
@@ -558,41 +569,4 @@ fn is_ended_by_other_steps(
     view.desired.chaincodes.iter().any(|chaincode| {
         chaincode.name == package_use.chaincode && view.desired.must_approve(msp_id, chaincode)
     })
-}
-
-/// A warning for each budget that stops Flux, which drops the `maxUnavailable: null` of a manifest.
-pub(super) fn clashing_budget_warnings(
-    observed: &crate::Observed,
-) -> impl Iterator<Item = Problem> {
-    observed.inventory.clashing_budgets.iter().map(|budget| {
-        let message = format!(
-            "Flux cannot update the PodDisruptionBudget `{}`, because an earlier `apply` has set \
-             its `maxUnavailable`",
-            budget.name
-        );
-        let delete = format!("delete pdb {}", command::shell_quoted(&budget.name));
-        let help = advice!(
-            "run {}, and your tool creates it again",
-            command::kubectl_in(&budget.namespace, &delete)
-        );
-        Problem::new(Code::ClashingBudget, message).help(help)
-    })
-}
-
-/// A warning for each refusal of a trial pod that may not apply to the real pods.
-pub(super) fn trial_pod_warnings(observed: &crate::Observed) -> Vec<Problem> {
-    let mut warnings = Vec::new();
-    for (ObjectKey { kind, key }, state) in &observed.inventory.objects {
-        if let ObjectState::PodRefused(reason) = state
-            && kind == "Pod"
-        {
-            let message = format!("the cluster refuses a trial pod of `{key}`: {reason}");
-            let help = advice!(
-                "if this also applies to the real pods, correct {} before you apply",
-                ValuesFile
-            );
-            warnings.push(Problem::new(Code::TrialPodRefused, message).help(help));
-        }
-    }
-    warnings
 }

@@ -45,6 +45,7 @@ fn deleting_outside_of_the_named_namespaces_needs_consent() {
     let extra = ObjectState::Extra {
         org: String::new(),
         component: String::new(),
+        guards_pods: false,
     };
     case.observed
         .inventory

@@ -71,6 +71,7 @@ fn a_removed_peer_takes_its_own_server_along_although_others_have_that_package()
     let state = observed::ObjectState::Extra {
         org: "a".into(),
         component: "chaincode".into(),
+        guards_pods: false,
     };
     case.observed.inventory.objects.insert(object, state);
 
