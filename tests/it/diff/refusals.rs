@@ -37,17 +37,11 @@ fn claim_templates_and_the_objects_of_the_job_have_their_limits() {
             json!([{"target": {"kind": kind}, "patch": operations}])
         )
     };
-    let annotations = "/spec/volumeClaimTemplates/0/metadata/annotations";
     for (values, verdict, reason) in [
         (
             "peer: {storage: {labels: {backup: ''}}}".to_owned(),
             "apply",
             "change volumes",
-        ),
-        (
-            patch("StatefulSet", annotations, json!({"a": "b"})),
-            "impossible",
-            "immutable",
         ),
         (
             patch("RoleBinding", "/roleRef/name", json!("other")),
@@ -74,11 +68,13 @@ fn an_own_object_cannot_shrink_or_change_what_is_immutable() {
         FILE,
         "{apiVersion: v1, kind: ConfigMap, metadata: {name: frozen}, immutable: true, data: {a: old}}\n---\n\
          {apiVersion: v1, kind: ConfigMap, metadata: {name: free}, data: {a: small}}\n---\n\
+         {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: own}, spec: {volumeClaimTemplates: [{spec: {volumeMode: Block}}]}}\n---\n\
          {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: own}, spec: {resources: {requests: {storage: 5Gi}}}}\n",
     );
     base.ok("render");
     for (old, new, verdict, reason) in [
         ("a: old", "a: new", "impossible", "`data` is immutable"),
+        ("Block", "Filesystem", "impossible", "immutable"),
         ("5Gi", "1Gi", "impossible", "cannot shrink"),
         ("5Gi", "9Gi", "pipe", ""),
         (

@@ -144,6 +144,7 @@ fn a_renewal_after_the_expiry_has_a_verdict() {
 fn an_edit_of_a_partner_makes_it_more_than_a_renewal() {
     const MILL: &str = "crypto-config/peerOrganizations/mill.example.com";
     let base = Project::other_sample_with_stores("parties/harbor");
+    base.replace("configtx.yaml", "[*Harbor] #", "[*Harbor, *Mill] #");
     base.ok("render");
     let pair = Pair::of(base);
     pair.head.ok("crypto renew --node peer0.harbor.example.com");

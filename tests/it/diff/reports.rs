@@ -61,13 +61,21 @@ fn report(base: &Project, files: &Files, options: &str) -> String {
 
 fn assert_snapshots(changes: &[(&str, Change)]) {
     let mut files = running();
+    files.fabric = "2.5.16";
     files.values["networkPolicies"]["clients"] =
         json!([{"podSelector": {"matchLabels": {"app": "shop"}}}]);
     let base = deployed(&files);
     for (name, change) in changes {
         let mut files = files.clone();
         change(&mut files);
-        let text = report(&base, &files, "");
+        let mut text = report(&base, &files, "");
+        // An edit of the nodes' scripts must not change the snapshots.
+        if let Some(start) = text.find("-scripts-") {
+            text.replace_range(
+                start..start + "-scripts-0123456789".len(),
+                "-scripts-DIGEST",
+            );
+        }
         insta::assert_snapshot!(*name, text);
     }
 }

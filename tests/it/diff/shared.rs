@@ -11,7 +11,7 @@ fn shared_settings_are_named_but_not_quoted() {
     pair.head.append("values.yaml", "peer: {logSpec: fatal}\n");
     pair.head.write(
         "templates/network/login.yaml.j2",
-        "apiVersion: example.com/v1\nkind: Login\nmetadata: {name: db}\nspec: {pin: {{ values.custom.pin }}}\n",
+        "apiVersion: example.com/v1\nkind: Login\nmetadata: {name: db}\nspec: {pin: {{ custom.pin }}}\n",
     );
     let outside = Project::empty().with_values("custom: {pin: hunter2-of-file}");
     let file = outside.join("own.yaml").display().to_string();
@@ -53,8 +53,8 @@ fn a_problem_does_not_quote_a_shared_value() {
 fn a_secret_shows_neither_its_content_nor_a_digest() {
     let pair = Pair::sample();
     pair.head
-        .append("values.yaml", "couchdb: {password: hunter2-of-file}\n");
-    assert_contains!(pair.diff("").ok().stdout, "    data.password\n");
+        .append("values.yaml", "couchdb: {user: hunter2-of-file}\n");
+    assert_contains!(pair.diff("").ok().stdout, "    data.username\n");
     for format in FORMATS {
         let report = pair.diff(&format!("-o {format}")).ok().stdout;
         let is_digest =

@@ -2,7 +2,6 @@
 
 use super::Pair;
 use crate::render::drafts::{Files, project_with};
-use crate::support::Project;
 use serde_json::json;
 
 const OUTSIDER: &str = "AND('Org1MSP.peer', 'Org3MSP.peer')";
@@ -50,13 +49,9 @@ fn a_warning_of_base_is_new_only_for_another_subject() {
 
 #[test]
 fn a_warning_about_expiry_is_shown_but_passes() {
-    let pair = Pair::sample();
+    let mut pair = Pair::sample();
     pair.head
-        .ok("crypto renew --node peer0.org1.example.com --set certificates.lifetime=3d");
-    let mut later = Pair {
-        base: Project::copy_of(pair.base.path()),
-        head: pair.head,
-    };
-    later.head.let_days_pass(2);
-    assert_contains!(later.diff("--accept pipe").ok().stdout, "warning[FK0363]");
+        .ok("crypto renew --node peer0.org1.example.com --set certificates.lifetime=30d");
+    pair.head.let_days_pass(29);
+    assert_contains!(pair.diff("--accept pipe").ok().stdout, "warning[FK0363]");
 }

@@ -295,7 +295,7 @@ impl Change {
             open_questions,
             ..Forecast::new(Verdict::None, "the manifests stay the same")
         };
-        forecast.plan.steps = self.explained_steps(steps.clone(), &observed, shared);
+        forecast.plan.steps = self.explained_steps(steps.clone(), &observed, shared, &renewal);
         if !self.differences.is_empty() || !steps.is_empty() || renewal.count > 0 {
             (forecast.verdict, forecast.reason) = self.judge(&steps, observed)?;
         }

@@ -62,16 +62,9 @@ impl Renewal {
         let only_extends = renewals
             .values()
             .all(|(old, new)| !new.is_ca && new.not_after >= old.not_after);
-        // `has_same_identities` checks that the administrators stay the same.
-        let admins = msps(base).chain(msps(head)).flat_map(|msp| &msp.admincerts);
-        let renewed_files = renewals
-            .values()
-            .flat_map(|(old, new)| [&old.pem, &new.pem])
-            .chain(admins.map(|file| &file.bytes));
-        let renewed = Renewed(
-            renewed_files
-                .filter_map(|file| pem_blocks(file).into_iter().next())
-                .collect(),
+        let renewed = Renewed::new(
+            renewals.values().flat_map(|&(old, new)| [old, new]),
+            [base, head],
         );
         let changes_nothing_else = only_extends
             && steps.iter().all(|step| is_step_of_renewal(step, head))
@@ -202,6 +195,23 @@ fn is_step_of_renewal(step: &Step, head: &Side) -> bool {
 struct Renewed(BTreeSet<String>);
 
 impl Renewed {
+    /// Adds the copies of the administrators' certificates in MSPs and for the admin ports of
+    /// orderers. [`has_same_identities`] checks that the administrators stay the same.
+    fn new<'a>(certificates: impl Iterator<Item = &'a Certificate>, sides: [&Side; 2]) -> Self {
+        let first_block = |file: &[u8]| pem_blocks(file).into_iter().next();
+        let mut blocks: BTreeSet<_> = certificates
+            .filter_map(|certificate| first_block(&certificate.pem))
+            .collect();
+        for side in sides {
+            let admins = msps(side).flat_map(|msp| &msp.admincerts);
+            blocks.extend(admins.filter_map(|file| first_block(&file.bytes)));
+            for (certs, org) in orgs(side).zip(&side.build.generated.network.orgs) {
+                blocks.extend(pem_blocks(&certs.admin_tls_pem_bundle(org)));
+            }
+        }
+        Self(blocks)
+    }
+
     /// Whether two files have the same PEM blocks, apart from these certificates.
     fn explains_files(&self, old: &[u8], new: &[u8]) -> bool {
         let [old, new] =

@@ -4,7 +4,7 @@
 use super::differences::{Difference, ObjectEdit};
 use super::fields::{self, Edit, FieldChange, FieldPath};
 use super::lines::Lines;
-use super::{Change, SharedInput};
+use super::{Change, Renewal, SharedInput};
 use fabkube_desired::{NamespacedName, ObjectKey};
 use fabkube_diagnostics::words::list_all;
 use fabkube_network::{Channel, MemberOrg};
@@ -56,8 +56,15 @@ impl Change {
         mut steps: Vec<Step>,
         observed: &Observed,
         shared: &SharedInput,
+        renewal: &Renewal,
     ) -> Vec<Step> {
-        let explainer = Explainer::new(self, &steps, observed, shared);
+        let mut explainer = Explainer::new(self, &steps, observed, shared);
+        if renewal.count > 0 && renewal.changes_nothing_else {
+            let channels = self.head.input.desired.channels.iter();
+            explainer
+                .planned_names
+                .extend(channels.map(|channel| channel.name.clone()));
+        }
         let planned: BTreeSet<_> = steps.iter().filter_map(object_of).cloned().collect();
         for (object, difference) in self.differences.iter() {
             if !planned.contains(object) {
@@ -298,7 +305,8 @@ impl<'a> Explainer<'a> {
         let Some(comparable) = self.change.head.manifests.get(object) else {
             return Vec::new();
         };
-        let mut lines = Lines::new(&object.kind, self.shared);
+        // No field of a Secret is read here.
+        let mut lines = Lines::new("", self.shared);
         let root = FieldPath::default();
         let mut show = |key: &str, value: &Value| lines.add_whole('+', &root.key(key), value);
         let fields = || comparable.fields().without_repeats;
