@@ -29,8 +29,11 @@ fn values_yml_is_reported_unless_it_is_read() {
     project.write("values.yml", &project.read("values.yaml"));
     project.remove("values.yaml");
     assert_contains!(project.stdout("check -f ./values.yml"), "no problems");
+    project.ok("render -f values.yml");
     let said = project.refusal("render");
     assert_contains!(said, "`values.yml`\n  help: rename it to `values.yaml`");
+    // The blocks have another namespace than the defaults, but that is only a consequence.
+    assert_count!(said, "error[", 1);
 }
 
 #[test]
