@@ -26,7 +26,7 @@ pub(crate) fn comments(organizations: &[Organization]) -> String {
 /// The databases that the text of an export names for an organization; empty if it names none.
 pub(crate) fn read(text: &str, msp_id: &str) -> BTreeSet<DatabaseEngine> {
     let prefix = comment_prefix(msp_id);
-    text.lines()
+    text.split(['\r', '\n'])
         .filter_map(|line| DatabaseEngine::from_name(line.trim().strip_prefix(&prefix)?))
         .collect()
 }
