@@ -102,7 +102,7 @@ fn a_misnamed_environment_does_not_leave_the_defaults_to_be_deployed() {
 fn an_unknown_key_may_come_from_a_newer_fabkube() {
     let project = network(".", "");
     project.ok("render");
-    let export = project.stdout("export --same-cluster");
+    let export = project.stdout("export --same-cluster --no-channels --org Org1");
     project.write("new.yaml", &format!("{export}novelty: 1\n"));
     assert_contains!(project.refusal("import new.yaml"), "a newer fabkube");
 
