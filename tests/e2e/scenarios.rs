@@ -234,7 +234,7 @@ fn wrong_setting(network: &mut Network) {
     ] {
         let before = network.project.pods();
         network.files.values[role]["config"] = config;
-        if role == "peer" && network.files.fabric == "3.1" {
+        if role == "peer" && network.files.fabric.starts_with("3.") {
             // This peer also refuses its probe. It looks like one that starts slowly, so the Job
             // would wait for ten minutes.
             network.start_pipe().unwrap();
