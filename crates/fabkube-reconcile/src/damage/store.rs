@@ -6,7 +6,7 @@
 
 use crate::observed::{PrivateLedger, PrivateStore, StoreError};
 use fabkube_desired::{Desired, DesiredNode};
-use fabkube_network::{FabricVersion, JoinBy, Role};
+use fabkube_network::{JoinBy, Role};
 
 /// What is wrong with a peer's `store`; `None` if it is intact. Otherwise, the peer's state may have
 /// the last copy of its private data, and a rebuild would delete that in vain.
@@ -28,9 +28,6 @@ pub fn reason_not_to_keep_store(
     peer: &DesiredNode,
     store: &Result<PrivateStore, StoreError>,
 ) -> Option<String> {
-    if desired.version < FIRST_TO_REUSE_STORES {
-        return Some(format!("Fabric {} cannot use it again", desired.version));
-    }
     store_fault(peer, store).or_else(|| {
         store
             .iter()

@@ -204,10 +204,6 @@ fn an_emptied_peer_keeps_only_a_store_that_fabric_can_use_again() {
         |case| case.fail_to_read("a1", StoreError::Unreadable("torn".into())),
         "torn",
     );
-    assert_reason(
-        |case| case.input.desired.version = FabricVersion::new(1, 4, 1),
-        "1.4.1",
-    );
 }
 
 #[test]
