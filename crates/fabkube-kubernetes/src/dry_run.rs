@@ -153,8 +153,11 @@ fn changes_by_manifest<'a>(
         let follows_from_manifest = differences.iter().any(|difference| {
             change.overlaps(difference) && !(writes_annotation && difference.new.is_null())
         });
+        // OpenShift adds its own pull Secret to each ServiceAccount, and would do so again.
+        let removes_pull_secret =
+            change.path.starts_with("imagePullSecrets") && change.new.is_null();
         // The `stringData` of a Secret's manifest arrives in `data`.
-        follows_from_manifest || change.path.starts_with("data")
+        (follows_from_manifest && !removes_pull_secret) || change.path.starts_with("data")
     });
     changes
 }
@@ -163,6 +166,14 @@ fn changes_by_manifest<'a>(
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn a_pull_secret_that_a_controller_has_added_is_no_change() {
+        let manifest = json!({"imagePullSecrets": [{"name": "ours"}]});
+        let live = json!({"imagePullSecrets": [{"name": "ours"}, {"name": "dockercfg"}]});
+        assert!(changes_by_manifest(&live, &manifest, &manifest).is_empty());
+        assert!(!changes_by_manifest(&manifest, &live, &live).is_empty());
+    }
 
     #[test]
     fn a_dry_run_shows_removals_but_not_the_work_of_webhooks() {
