@@ -30,7 +30,7 @@ pub fn long_damage_with_couchdb() {
     await_damage(&mut project);
     project.try_sh("fabkube repair").unwrap_err();
     project.consenting(|project| {
-        // The peer's private data is gone, so nothing shows that the other peer has all of it.
+        // The files lack the channel `decoy`, so no other peer would keep its private data.
         let refusal = project.try_sh("fabkube repair").unwrap_err();
         assert!(refusal.contains("FK1220"), "{refusal}");
         project.sh("CONSENT+=' --allow FK1220'");
