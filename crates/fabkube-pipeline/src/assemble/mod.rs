@@ -73,6 +73,12 @@ pub fn build(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Build, Stop> {
+    // The defaults in place of a skipped file conflict with keys and blocks, whose helps mislead.
+    if problems.has_code(Code::MisnamedFile) {
+        problems.guard_deployment();
+        problems.stop_on_errors()?;
+    }
+
     // Collect problems separately, so that `--deny-warnings` stops the run only after all stages.
     let mut stage_problems = Problems::new();
     fabkube_project::version::check(options.project, problems)?;

@@ -50,11 +50,6 @@ pub fn generate(
     network: Network,
     problems: &mut Problems,
 ) -> Result<Generated, Stop> {
-    // The defaults in place of a skipped file conflict with keys and blocks, whose helps mislead.
-    if problems.has_code(Code::MisnamedFile) {
-        problems.stop_on_errors()?;
-    }
-
     let mut stores = Stores::open(options, problems)?;
     input_files::report_missing(options.project, &stores.old_lock, problems)?;
     namespace::check_is_own(options, &network, &stores.old_lock, problems);
