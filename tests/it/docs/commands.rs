@@ -144,7 +144,10 @@ fn offline_commands_of_the_guides_work_in_one_project() {
     for guide in GUIDES {
         follow(&mut terminal, guide);
     }
-    terminal.run("fabkube check --deny-warnings").unwrap();
+    // A debug build does not know the commit that `.fabkube-version` should have.
+    terminal
+        .run("fabkube check --deny-warnings --allow FK1251")
+        .unwrap();
 }
 
 #[test]
