@@ -3,7 +3,6 @@
 use super::Pair;
 use crate::render::drafts::{Files, project_with};
 use crate::support::Project;
-use serde_json::{Value, json};
 
 #[track_caller]
 fn assert_verdict(pair: &Pair, verdict: &str, reason: &str) {
@@ -30,34 +29,23 @@ fn a_removed_channel_comes_back_only_with_apply() {
 
 #[test]
 fn claim_templates_and_the_objects_of_the_job_have_their_limits() {
-    let patch = |kind: &str, path: &str, value: Value| {
-        let operations = json!([{"op": "add", "path": path, "value": value}]);
-        format!(
-            "patches: {}",
-            json!([{"target": {"kind": kind}, "patch": operations}])
-        )
-    };
-    for (values, verdict, reason) in [
-        (
-            "peer: {storage: {labels: {backup: ''}}}".to_owned(),
-            "apply",
-            "change volumes",
-        ),
-        (
-            patch("RoleBinding", "/roleRef/name", json!("other")),
-            "apply",
-            "`roleRef` is immutable",
-        ),
-        (
-            "jobs: {enabled: false}".to_owned(),
-            "apply",
-            "administrator's keys",
-        ),
+    for (values, reason) in [
+        ("peer: {storage: {labels: {backup: ''}}}", "change volumes"),
+        ("jobs: {enabled: false}", "administrator's keys"),
     ] {
         let pair = Pair::sample();
         pair.head.append("values.yaml", &format!("{values}\n"));
-        assert_verdict(&pair, verdict, reason);
+        assert_verdict(&pair, "apply", reason);
     }
+
+    let pair = Pair::sample();
+    pair.head.ok("templates eject agent/role.yaml.j2");
+    pair.head.replace(
+        "templates/agent/role.yaml.j2",
+        "kind: Role, name:",
+        "kind: ClusterRole, name:",
+    );
+    assert_verdict(&pair, "apply", "`roleRef` is immutable");
 }
 
 #[test]
