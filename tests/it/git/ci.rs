@@ -338,11 +338,16 @@ fn a_pull_request_shows_its_diff_and_an_upgrade_passes_with_git() {
     let own_script = "fabkube templates eject job/_main.sh; echo true >>templates/job/_main.sh";
     for (edit, verdict, code) in [
         (restart, "pipe", 0),
-        (upgrade, "unknown", 0),
         (own_script, "unknown", 1),
         (smaller, "impossible", 1),
+        (upgrade, "unknown", 0),
         (&format!("{upgrade}; {smaller}"), "impossible", 1),
     ] {
+        // The first pin of a project is no upgrade.
+        if edit == upgrade {
+            project.write(".fabkube-version", "60c87f4c0\n");
+            commit(&project);
+        }
         let branch = clone(&project);
         run(&branch, edit).ok();
         assert_eq!(run_job(&branch, "diff").code, code, "{edit}");
