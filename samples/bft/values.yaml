@@ -1,3 +1,3 @@
-# fabkube chooses the newest Fabric version with BFT, because configtx.yaml uses BFT.
+# fabkube chooses Fabric 3.1, because configtx.yaml uses BFT.
 network:
   name: compass

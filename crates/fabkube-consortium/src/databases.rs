@@ -46,8 +46,8 @@ pub(crate) fn unnamed_warning(organization: &Spanned<Organization>) -> Option<Pr
     );
     let prefix = comment_prefix(msp_id);
     let help = format!(
-        "ask the sender for the database, and compare the file's fingerprint; then add the line \
-         `{prefix}CouchDB` or `{prefix}LevelDB` at the top of the file, and import it again"
+        "ask the sender for the database, add the line `{prefix}CouchDB` or `{prefix}LevelDB` at the \
+         top of the file, and import it again"
     );
     let problem = Problem::new(Code::ExportWithoutDatabase, message);
     Some(problem.at(&organization.place).help(help))

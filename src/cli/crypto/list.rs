@@ -91,7 +91,8 @@ impl Args {
                     .iter()
                     .filter_map(|row| CertificateValidity::of(row.entry))
                     .collect();
-                let help = renewal_help(selection, &selected);
+                let all: Vec<_> = entries.iter().filter_map(CertificateValidity::of).collect();
+                let help = renewal_help(selection, &selected, &all, now);
                 project_args.reporter.print_next_steps(&[help]);
             }
             // Missing certificates also fail the check, because they may have expired.

@@ -190,9 +190,15 @@ fn several_orderers_get_a_time_shift_into_the_last_days_of_their_ca() {
         calendar.day = 3660;
         let report = calendar.run(CHECK).wrong().stdout;
         // Ten days since the CA's end, and half of the 30 days before it.
-        assert_eq!(report.contains("TimeShift: 600h"), needs_shift, "{report}");
+        let has_shift = |text: &str| text.contains("TimeShift: 600h");
+        assert_eq!(has_shift(&report), needs_shift, "{report}");
+        for command in [RENEW, "crypto list --due"] {
+            assert_eq!(has_shift(&calendar.run(command).stderr), needs_shift);
+        }
 
-        calendar.follow_help(&report);
+        let renewal = format!("{RENEW} {CAS} --ca ca.org1.example.com --ca tlsca.org1.example.com");
+        assert_eq!(has_shift(&calendar.run(&renewal).ok().stderr), needs_shift);
+        assert_contains!(calendar.run(&renewal).ok().stderr, "which expired on");
         if let Some(line) = report.split('`').find(|part| part.contains("TimeShift")) {
             calendar.project.append("values.yaml", line);
         }

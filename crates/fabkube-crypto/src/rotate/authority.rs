@@ -2,13 +2,15 @@
 
 use super::replace::{Replacement, has_same_key_and_issuer};
 use super::{CertificateHolder, Renewal};
-use crate::store::expired_ca::upgrade_for_expired_tls_ca;
+use crate::store::expired_ca::{last_expired_ca, upgrade_for_expired_tls_ca};
 use crate::store::layout;
 use crate::store::reader::{PairState, StoredCa, StoredOrg};
 use crate::x509::certificate::Certificate;
+use crate::x509::lifetime::DateSelection;
 use crate::x509::profile::{CertProfile, Usage};
 use crate::x509::{bundle, reissue};
-use fabkube_diagnostics::{Code, Problem, Problems, advice, command};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabkube_network::Org;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -82,10 +84,7 @@ impl Renewal<'_> {
 
         let profile = CertProfile::for_ca(org, usage);
         match reissue::renew_root_ca(old_cert, key, &profile, self.now) {
-            Ok(new_cert) => {
-                problems.push(self.old_ca_in_channels_problem(old_cert, usage).at(&place));
-                Some(new_cert)
-            }
+            Ok(new_cert) => Some(new_cert),
             Err(reason) => {
                 report_failure(&reason, problems);
                 None
@@ -93,25 +92,49 @@ impl Renewal<'_> {
         }
     }
 
-    /// The problem that channels still contain a renewed CA's old certificate, with help on when to
-    /// update them.
-    fn old_ca_in_channels_problem(&self, old_cert: &Certificate, usage: Usage) -> Problem {
-        let has_expired = old_cert.not_after <= self.now;
+    /// The problem that channels still contain the old certificate of a CA that this run renews, with
+    /// help on when to update them. `time_shift` has the steps for several orderers, if they need them.
+    pub(super) fn old_ca_in_channels_problem(
+        &self,
+        org: &Org,
+        stored_org: &StoredOrg,
+        usage: Usage,
+        time_shift: Option<&Advice>,
+    ) -> Result<Option<Problem>, Stop> {
+        let store = self.request.store;
+        let stored_ca = stored_org.ca_pair(usage);
+        let Some(old_cert) = stored_ca.certificate() else {
+            return Ok(None);
+        };
+        // If the renewal is only repeated, channels may never have got the first one.
+        let expired_ca = last_expired_ca(store, org, stored_org, usage, self.now)?;
+        let is_repeated = !DateSelection::Due.includes(old_cert.lifetime(), self.now);
+        let (verb, end) = match expired_ca {
+            Some(expired_ca) if is_repeated => ("may still contain", expired_ca.not_after),
+            _ => ("still contain", old_cert.not_after),
+        };
+
+        let has_expired = end <= self.now;
         let message = format!(
-            "channels still contain the old certificate of the CA `{}`, which {} on {}",
+            "channels {verb} the old certificate of the CA `{}`, which {} on {}",
             old_cert.common_name,
             if has_expired { "expired" } else { "expires" },
-            old_cert.not_after.date()
+            end.date()
         );
-        let deadline = match usage {
-            _ if !has_expired => "before that day",
-            Usage::Identity => "now, because channels reject new identities until then",
-            Usage::Tls => "now, because nodes refuse connections until then",
+        let deadline = if has_expired {
+            "now"
+        } else {
+            "before that day"
         };
-        Problem::new(Code::OldCaInChannels, message).help(advice!(
-            "add the new certificate with {} {deadline}",
-            command::apply()
-        ))
+        let help = match time_shift {
+            Some(steps) => steps.clone(),
+            None => advice!(
+                "add the new certificate with {} {deadline}",
+                command::apply()
+            ),
+        };
+        let problem = Problem::new(Code::OldCaInChannels, message).help(help);
+        Ok(Some(problem.at(&store.place(&stored_ca.certificate_path))))
     }
 }
 

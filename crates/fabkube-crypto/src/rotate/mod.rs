@@ -16,6 +16,7 @@ mod tasks;
 
 use crate::msp::folder::PemFile;
 use crate::store::check::lock_file;
+use crate::store::expiry::{time_shift_for_expired_cas, validities};
 use crate::store::layout;
 use crate::store::missing::IssuingObstacle;
 use crate::store::reader::{self, PairState, StoredMember, StoredOrg};
@@ -175,6 +176,18 @@ pub fn renew(
         tasks.extend(renewal.plan_tasks(org, stored_org, renewed_cas, &mut skipped));
     }
     let skipped = skipped.report(request, selection, &stored_orgs, problems);
+    problems.stop_on_errors()?;
+
+    let time_shift = time_shift_for_expired_cas(&validities(request, &stored_orgs), renewal.now);
+    for (org, stored_org, renewed_cas) in &usable_orgs {
+        for usage in Usage::BOTH {
+            if renewed_cas.get(usage).is_some() {
+                let steps = time_shift.as_ref();
+                problems.extend(renewal.old_ca_in_channels_problem(org, stored_org, usage, steps)?);
+            }
+        }
+    }
+    // `--deny-warnings` turns these into errors.
     problems.stop_on_errors()?;
 
     let mut replacements: Vec<Replacement> = Vec::new();

@@ -3,7 +3,7 @@
 use super::authority::ca_has_name;
 use super::{RenewalSelection, RenewalTask};
 use crate::store::check::counted_twice::new_key_command;
-use crate::store::expiry::{CertificateValidity, renewal_help};
+use crate::store::expiry::{CertificateValidity, renewal_help, validities};
 use crate::store::inventory::{EntryRole, org_entries};
 use crate::store::reader::StoredOrg;
 use crate::store::request::KeyRequest;
@@ -123,7 +123,7 @@ impl Skipped<'_> {
         } else {
             Code::CaExpiresSoon
         };
-        let help = renewal_help(by_date, &ending_cas);
+        let help = renewal_help(by_date, &ending_cas, &validities(request, stored_orgs), now);
         Some(Problem::new(code, message).at(place).help(help))
     }
 

@@ -45,6 +45,10 @@ impl CertificateValidity {
         })
     }
 
+    fn is_expired_tls_ca(&self, now: OffsetDateTime) -> bool {
+        self.lifetime().is_ca && self.usage == Usage::Tls && self.not_after <= now
+    }
+
     pub fn lifetime(&self) -> Lifetime {
         Lifetime {
             not_before: self.not_before,
@@ -54,19 +58,13 @@ impl CertificateValidity {
     }
 }
 
-/// The help that renews the `selected` certificates, which `selection` has chosen. Its command
-/// names each CA among them, because no date selects a CA.
+/// The help that renews the `selected` ones of all `certificates`, which `selection` has chosen. Its
+/// command names each CA among them, because no date selects a CA.
 pub fn renewal_help<'a>(
     selection: DateSelection,
     selected: impl IntoIterator<Item = &'a CertificateValidity>,
-) -> Advice {
-    let renewal = renewal_step(selection, selected);
-    advice!("{}, then {}", renewal, command::apply())
-}
-
-fn renewal_step<'a>(
-    selection: DateSelection,
-    selected: impl IntoIterator<Item = &'a CertificateValidity>,
+    certificates: &[CertificateValidity],
+    now: OffsetDateTime,
 ) -> Advice {
     let mut arguments = format!("crypto renew {selection}");
     let mut foreign_cas = BTreeSet::new();
@@ -88,6 +86,10 @@ fn renewal_step<'a>(
         );
     }
     help += advice!("run {}", command::fabkube(arguments));
+    help += match time_shift_for_expired_cas(certificates, now) {
+        Some(steps) => advice!(";\nthen {}", steps),
+        None => advice!(", then {}", command::apply()),
+    };
     help
 }
 
@@ -110,38 +112,44 @@ pub fn expiry_help(
     let selected = certificates
         .iter()
         .filter(|certificate| selection.includes(certificate.lifetime(), now));
-    let expired_tls_cas: Vec<_> = certificates
-        .iter()
-        .filter(|ca| ca.lifetime().is_ca && ca.usage == Usage::Tls && ca.not_after <= now)
-        .collect();
-
-    let help = match ca_that_parts_orderers(certificates, &expired_tls_cas) {
-        Some(ca) => advice!(
-            "{};\nthen {}",
-            renewal_step(selection, selected),
-            time_shift_help(start_under_expired_ca(ca), ca.not_after, now)
-        ),
-        None => renewal_help(selection, selected),
-    };
+    let help = renewal_help(selection, selected, certificates, now);
     match upgrade_for_expired_tls_ca(version) {
-        Some(upgrade) if !expired_tls_cas.is_empty() => advice!("{};\nthen {}", upgrade, help),
+        Some(upgrade) if certificates.iter().any(|ca| ca.is_expired_tls_ca(now)) => {
+            advice!("{};\nthen {}", upgrade, help)
+        }
         _ => help,
     }
 }
 
-/// The lifetime of the first TLS CA to expire, if there are several orderers, and the CAs of all
-/// have expired. If only some have, `apply` finds out whether the others are a quorum.
-fn ca_that_parts_orderers(
+/// The steps after a renewal if there are several orderers, and the TLS CAs of all have expired. If
+/// only some have, `apply` finds out whether the others are a quorum.
+pub(crate) fn time_shift_for_expired_cas(
     certificates: &[CertificateValidity],
-    expired_tls_cas: &[&CertificateValidity],
-) -> Option<Lifetime> {
+    now: OffsetDateTime,
+) -> Option<Advice> {
+    let expired_ca_of = |org: &str| {
+        let mut cas = certificates.iter();
+        cas.find(|ca| ca.is_expired_tls_ca(now) && ca.org == org)
+    };
     let cas_of_orderers: Vec<_> = certificates
         .iter()
         .filter(|leaf| leaf.role == EntryRole::Orderer && leaf.usage == Usage::Tls)
-        .map(|leaf| expired_tls_cas.iter().find(|ca| ca.org == leaf.org))
+        .map(|leaf| expired_ca_of(&leaf.org))
         .collect::<Option<_>>()?;
-    let first_ca = cas_of_orderers.iter().min_by_key(|ca| ca.not_after)?;
-    (cas_of_orderers.len() > 1).then(|| first_ca.lifetime())
+    let ca = cas_of_orderers.iter().min_by_key(|ca| ca.not_after)?;
+    let start = start_under_expired_ca(ca.lifetime());
+    (cas_of_orderers.len() > 1).then(|| time_shift_help(start, ca.not_after, now))
+}
+
+/// The validity of each certificate in use.
+pub(crate) fn validities(
+    request: &KeyRequest<'_>,
+    stored_orgs: &[StoredOrg],
+) -> Vec<CertificateValidity> {
+    zip(&request.network.orgs, stored_orgs)
+        .flat_map(|(org, stored_org)| org_entries(org, stored_org, request.store))
+        .filter_map(|entry| CertificateValidity::of(&entry))
+        .collect()
 }
 
 /// Reports all certificates that need a warning in one problem, with the code of the worst.
