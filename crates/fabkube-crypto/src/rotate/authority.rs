@@ -126,13 +126,12 @@ impl Renewal<'_> {
         } else {
             "before that day"
         };
-        let help = match time_shift {
-            Some(steps) => steps.clone(),
-            None => advice!(
+        let help = time_shift.cloned().unwrap_or_else(|| {
+            advice!(
                 "add the new certificate with {} {deadline}",
                 command::apply()
-            ),
-        };
+            )
+        });
         let problem = Problem::new(Code::OldCaInChannels, message).help(help);
         Ok(Some(problem.at(&store.place(&stored_ca.certificate_path))))
     }

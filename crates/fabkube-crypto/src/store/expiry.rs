@@ -86,10 +86,11 @@ pub fn renewal_help<'a>(
         );
     }
     help += advice!("run {}", command::fabkube(arguments));
-    help += match time_shift_for_expired_cas(certificates, now) {
-        Some(steps) => advice!(";\nthen {}", steps),
-        None => advice!(", then {}", command::apply()),
-    };
+    if let Some(steps) = time_shift_for_expired_cas(certificates, now) {
+        help += advice!(";\nthen {}", steps);
+    } else {
+        help += advice!(", then {}", command::apply());
+    }
     help
 }
 

@@ -228,7 +228,7 @@ impl Revision {
                 }
                 Some(_) => None,
             };
-            rest = components.as_path().to_owned();
+            rest = components.as_path().to_path_buf();
 
             match next {
                 Some(link) if link.kind == Kind::Link && link_count < MAX_LINKS => {

@@ -81,9 +81,10 @@ fn check_plugin(
     );
     let known_names: Vec<_> = known_names.iter().map(String::as_str).collect();
     let usable_name = as_fabric_reads_it(cx, name);
-    let mut help = match closest_match(name, &known_names) {
-        Some(similar_name) => advice!("did you mean `{similar_name}`? For "),
-        None => advice!("for "),
+    let mut help = if let Some(similar_name) = closest_match(name, &known_names) {
+        advice!("did you mean `{similar_name}`? For ")
+    } else {
+        advice!("for ")
     };
     help += advice!(
         "your own plugin, write `peer: {{config: {{peer: {{handlers: {{{section}: {{{usable_name}: \
