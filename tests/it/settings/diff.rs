@@ -21,7 +21,7 @@ fn render(project: &Project, values: &Value) -> Option<Rendered> {
             value.unwrap_or_default().to_owned()
         });
         if key[0] == "Job" {
-            key[2] = key[2].rsplit_once('-').unwrap().0.to_owned();
+            key[2] = key[2].rsplit_once('-').unwrap().0.into();
         }
         (key, text.trim_start_matches("---\n").trim_end().to_owned())
     });

@@ -46,7 +46,7 @@ impl Base {
         match Revision::open(&project_dir, name) {
             Ok(revision) => base.revision = Some(revision),
             Err(_) if Path::new(name).is_dir() && !is_committed() => {
-                base.dir = Dir::at_any_path(name.as_ref())?.real_path().to_owned();
+                base.dir = Dir::at_any_path(name.as_ref())?.real_path().to_path_buf();
                 return Ok(Ok(base));
             }
             Err(error) => return Ok(Err(unreadable_problem(name, &error))),
