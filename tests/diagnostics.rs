@@ -170,6 +170,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::UnusableBlock, "needs an earlier run"),
     (Code::InputFileGone, "needs an earlier run"),
     (Code::ExpiredCaInChannel, "needs a later day"),
+    (Code::StuckPlan, "needs a cluster"),
+    (Code::ForeignFields, "needs a cluster"),
 ];
 
 fn main() -> ExitCode {
