@@ -169,6 +169,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::RemovalNeedsApply, "changes the lock file"),
     (Code::UnusableBlock, "needs an earlier run"),
     (Code::InputFileGone, "needs an earlier run"),
+    (Code::CaExpiresSoon, "needs a later day"),
+    (Code::OldCaInChannels, "renews a CA"),
     (Code::ExpiredCaInChannel, "needs a later day"),
     (Code::StuckPlan, "needs a cluster"),
     (Code::ForeignFields, "needs a cluster"),

@@ -234,6 +234,16 @@ fn a_shorter_lifetime_says_nothing_of_new_cas() {
 }
 
 #[test]
+fn a_long_period_names_the_cas_that_are_due() {
+    let mut calendar = Calendar::rendered("90d");
+    calendar.day = 3345;
+    let warning = calendar.run("crypto renew --expiring 1y").ok().stderr;
+    assert_contains!(warning, "warning[FK0345]");
+    calendar.follow_help(&warning);
+    calendar.run(RENEW).ok();
+}
+
+#[test]
 fn certificate_days_decides_when_check_warns() {
     let mut calendar = Calendar::rendered("90d");
     let setting = "monitoring: {prometheusRule: {certificateDays: 50}}\n";
