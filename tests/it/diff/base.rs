@@ -312,3 +312,42 @@ fn a_foreign_owner_and_a_missing_temporary_folder_have_their_helps_with_git() {
         assert_contains!(ran.stdout, help);
     }
 }
+
+#[test]
+#[ignore = "needs git"]
+fn a_clean_tree_has_no_change_and_no_new_warning_with_git() {
+    let project = Project::empty();
+    project.ok("init --peers 1 --orderers 1 --chaincode assets=assets:1.0");
+    // Peers that use Docker build these sources, although the chaincode has an image.
+    project.write("chaincode/assets/go.mod", "module assets\n");
+    project.write("chaincode/assets/main.go", "package main\n");
+    project.append(
+        "values.yaml",
+        "orgs: {Org2: {chaincode: {runtime: dind}}}\n",
+    );
+    project.write("environments/prod.yaml", "{}\n");
+    git(&project, "init -b main");
+    project.ok("render");
+    commit(&project);
+
+    let report = project.stdout("diff --accept pipe -o json");
+    assert_contains!(report, r#""verdict": "none""#);
+}
+
+#[test]
+#[ignore = "needs git"]
+fn a_values_file_that_git_ignores_is_not_quoted_with_git() {
+    let project = Project::sample_with_stores();
+    let values = project.read("values.yaml");
+    project.write(".gitignore", "/environments/*/values.yaml\n/values.yaml\n");
+    project.remove("values.yaml");
+    git(&project, "init -b main");
+    project.ok("render --allow FK1081");
+    commit(&project);
+
+    let secret = "peer: {extraEnv: [{name: TOKEN, value: hunter2hunter2}]}\n";
+    project.write("values.yaml", &(values + secret));
+    let report = project.fabkube("diff").stdout;
+    assert_contains!(report, "TOKEN");
+    assert_lacks!(report, "hunter2");
+}

@@ -235,7 +235,7 @@ impl Change {
         build.bundle(&public_wallets(&build), problems)?;
         let deployed = base.as_ref().map(|base| &base.build);
         let input = Side::input(&build, deployed, problems)?;
-        let mut head = Side::new(input, build, &head.project, problems)?;
+        let mut head = Side::new(input, build, &head.project, &templates, problems)?;
         // `apply` needs none of the Job's objects, however large they are.
         for comparable in head.manifests.network.values() {
             problems.extend(comparable.size_problem.clone());

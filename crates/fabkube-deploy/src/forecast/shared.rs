@@ -56,7 +56,27 @@ impl SharedInput {
                 }
             }
         }
-        shared.has_settings = !shared.names.is_empty();
+        // Chaincodes can get passwords in the arguments of `Init`.
+        let shares_network = project
+            .explicit_network_file
+            .as_deref()
+            .is_some_and(&is_shared);
+        shared.has_settings = !shared.names.is_empty() || shares_network;
+
+        // BASE lacks a values file that git ignores, but readers cannot see it either.
+        for file in project.default_values_files() {
+            let name = file.strip_prefix(&project.dir).unwrap_or(&file);
+            if project
+                .open_dir()
+                .is_ok_and(|dir| dir.would_ignore(name) && !dir.tracks(name))
+                && let Some(bytes) = read(&file)
+            {
+                shared.has_settings = true;
+                if let Some(tree) = fabkube_yaml::parse_bytes(&file, &bytes, &mut problems) {
+                    shared.add_values(&tree);
+                }
+            }
+        }
 
         let named_dir = project.crypto_dir_override.as_ref();
         let other_paths: Vec<&PathBuf> = project

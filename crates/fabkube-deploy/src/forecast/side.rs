@@ -8,6 +8,7 @@ use fabkube_pipeline::{Build, BuildMode, BuildOptions, ComparableManifests, Foot
 use fabkube_project::Project;
 use fabkube_project::lock::Replacements;
 use fabkube_reconcile::{CliRun, PlanInput, RunLimits};
+use fabkube_render::Templates;
 use std::collections::BTreeMap;
 
 /// BASE or the user's files, with all that a comparison needs.
@@ -68,6 +69,7 @@ impl Side {
         input: PlanInput,
         build: Build,
         project: &Project,
+        templates: &Templates,
         problems: &Problems,
     ) -> Result<Self, Stop> {
         let project_dir = project.open_dir()?;
@@ -85,6 +87,11 @@ impl Side {
         for (index, file) in named_files.enumerate() {
             let content = fabkube_fs::named::read(&project.user_path(file))?;
             input_files.insert(format!("/{index}"), content);
+        }
+        // The lock file lists no templates from outside the project.
+        for template in templates.user_templates() {
+            let text = template.text.clone().into_bytes();
+            input_files.insert(format!("/{}", template.name), Some(text));
         }
 
         Ok(Self {
@@ -149,7 +156,7 @@ pub(super) fn build_base(files: &Files, footprints: &Footprints) -> Result<Side,
             return Err(Stop::Internal(missing.message.clone()));
         }
         let input = Side::input(&build, Some(&build), problems)?;
-        Side::new(input, build, &files.project, &checks)
+        Side::new(input, build, &files.project, &templates, &checks)
     };
 
     // The change may be the renewal that ends an outage.

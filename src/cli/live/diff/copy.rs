@@ -30,7 +30,11 @@ pub(super) fn project(revision: &Revision, dir: &Path) -> Result {
     for name in &names {
         if resembles(name, "environments") || matches!(&**name, "environments" | "env" | "envs") {
             for environment in revision.names_in(&dir.join(name))? {
-                inputs_in(revision, &dir.join(name).join(environment))?;
+                let path = dir.join(name).join(environment);
+                // `check` warns of a file in place of an environment's folder.
+                if inputs_in(revision, &path)?.is_empty() {
+                    revision.copy(&path, Extent::File)?;
+                }
             }
         }
     }
@@ -177,9 +181,9 @@ fn chaincodes_without_path(network: &YamlNode) -> Vec<&str> {
     listed
         .chain(by_name)
         .filter(|(_, item)| {
-            ["path", "image"]
-                .iter()
-                .all(|key| item.get(key).is_none_or(YamlNode::is_null))
+            // Even with an `image`, peers that use Docker build the sources.
+            let path = item.get("path").filter(|path| !path.is_null());
+            path.and_then(YamlNode::text).is_none_or(str::is_empty)
         })
         .filter_map(|(name, _)| name?.text())
         .collect()
