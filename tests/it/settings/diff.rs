@@ -18,7 +18,7 @@ fn render(project: &Project, values: &Value) -> Option<Rendered> {
     let objects = ran.stdout.split("\n---\n").map(|text| {
         let mut key = ["kind: ", "  namespace: ", "  name: "].map(|prefix| {
             let value = text.lines().find_map(|line| line.strip_prefix(prefix));
-            value.unwrap_or_default().to_owned()
+            value.unwrap_or_default().trim_matches('"').to_owned()
         });
         if key[0] == "Job" {
             key[2] = key[2].rsplit_once('-').unwrap().0.into();
