@@ -319,8 +319,7 @@ fn a_clean_tree_has_no_change_and_no_new_warning_with_git() {
     let project = Project::empty();
     project.ok("init --peers 1 --orderers 1 --chaincode assets=assets:1.0");
     // Peers that use Docker build these sources, although the chaincode has an image.
-    project.write("chaincode/assets/go.mod", "module assets\n");
-    project.write("chaincode/assets/main.go", "package main\n");
+    project.write("chaincode/assets/package.json", "{}\n");
     project.append(
         "values.yaml",
         "orgs: {Org2: {chaincode: {runtime: dind}}}\n",
@@ -337,16 +336,16 @@ fn a_clean_tree_has_no_change_and_no_new_warning_with_git() {
 #[test]
 #[ignore = "needs git"]
 fn a_values_file_that_git_ignores_is_not_quoted_with_git() {
-    let project = Project::sample_with_stores();
-    let values = project.read("values.yaml");
-    project.write(".gitignore", "/environments/*/values.yaml\n/values.yaml\n");
+    let project = Project::empty();
+    project.ok("init --peers 1 --orderers 1");
+    project.write(".gitignore", "/values.yaml\n");
     project.remove("values.yaml");
     git(&project, "init -b main");
-    project.ok("render --allow FK1081");
+    project.ok("render");
     commit(&project);
 
     let secret = "peer: {extraEnv: [{name: TOKEN, value: hunter2hunter2}]}\n";
-    project.write("values.yaml", &(values + secret));
+    project.write("values.yaml", secret);
     let report = project.fabkube("diff").stdout;
     assert_contains!(report, "TOKEN");
     assert_lacks!(report, "hunter2");
