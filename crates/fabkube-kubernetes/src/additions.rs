@@ -127,7 +127,7 @@ pub(crate) fn is_edited_by_others(live: &Value) -> bool {
 }
 
 /// The manifest with an empty list in place of each list of rules that only the live object has.
-/// A NetworkPolicy that admits nobody has no `ingress`, so an apply would leave an added rule.
+/// A NetworkPolicy that denies all traffic omits `ingress`, so an apply would keep an added rule.
 pub(crate) fn with_empty_rule_lists<'a>(
     mut manifest: Cow<'a, Value>,
     live: &Value,

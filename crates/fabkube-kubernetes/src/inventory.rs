@@ -194,7 +194,7 @@ impl Cluster {
         namespace_state: Option<&ObjectState>,
     ) -> Result<ObjectState, Error> {
         // Only kubectl creates the objects of Jobs, and it updates them together with the next Job.
-        // So one that is missing or comes from earlier files is no reason for a step.
+        // So one that is missing or comes from earlier files does not need a step.
         if manifests.job_access.contains(key) {
             let is_comparable = listed_object.as_ref().is_some_and(|live| {
                 tools::manifest_checksum(live) == tools::manifest_checksum(&manifests.by_key[key])

@@ -49,7 +49,7 @@ fn has_mutual_tls(node: &Value) -> bool {
 }
 
 /// Whether the `new` spec of a NetworkPolicy admits everybody where the `old` one has not. A new
-/// port is no such change, because nothing has listened there.
+/// port does not count, because nothing has listened there.
 fn drops_sources(old: &Value, new: &Value) -> bool {
     let restricts_ingress = |spec: &Value| {
         let mut types = array_items(&spec["policyTypes"]).peekable();

@@ -216,7 +216,7 @@ fn a_doubt_never_gives_the_pipe() {
     let pair = edited();
     pair.head
         .write(".fabkube-version", &pair.head.stdout("version"));
-    // The first pin of a project is no upgrade.
+    // Pinning the version for the first time does not count as an upgrade.
     pair.diff("--accept pipe").ok();
     pair.base.write(".fabkube-version", "60c87f4c0\n");
     assert_unknown(&pair, "another `.fabkube-version`");

@@ -343,7 +343,7 @@ fn a_pull_request_shows_its_diff_and_an_upgrade_passes_with_git() {
         (upgrade, "unknown", 0),
         (&format!("{upgrade}; {smaller}"), "impossible", 1),
     ] {
-        // The first pin of a project is no upgrade.
+        // Pinning the version for the first time does not count as an upgrade.
         if edit == upgrade {
             project.write(".fabkube-version", "60c87f4c0\n");
             commit(&project);

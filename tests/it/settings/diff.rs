@@ -28,7 +28,7 @@ fn render(project: &Project, values: &Value) -> Option<Rendered> {
     (ran.code == 0).then(|| objects.collect())
 }
 
-/// The words of a manifest that are no checksums.
+/// The words of a manifest, except for its checksums.
 fn without_checksums(text: &str) -> Vec<&str> {
     text.split(|c: char| !c.is_ascii_alphanumeric())
         .filter(|word| word.len() < 10 || !word.chars().all(|c| c.is_ascii_hexdigit()))

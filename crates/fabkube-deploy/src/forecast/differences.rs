@@ -32,7 +32,8 @@ pub(super) struct ObjectEdit {
 
 impl ObjectEdit {
     fn new(old: &ComparableManifest, new: &ComparableManifest) -> Self {
-        let (old, new) = (old.fields(), new.fields());
+        let old = old.fields();
+        let new = new.fields();
         let changes = fields::changes(&old.exact, &new.exact);
         let paths = changes.iter().map(|change| change.path.to_string());
         Self {

@@ -126,7 +126,8 @@ impl Changes {
             let kept_names = names.iter().filter(|name| others.contains(name));
             kept_names.map(ToString::to_string).collect()
         };
-        let (old, new) = (kept(old_names, new_names), kept(new_names, old_names));
+        let old = kept(old_names, new_names);
+        let new = kept(new_names, old_names);
         let mut moved = (0..old.len()).filter(|&index| old[index] != new[index]);
         if let Some((first, last)) = moved.next().zip(moved.next_back()) {
             self.0.push(FieldChange {
@@ -148,7 +149,8 @@ impl Changes {
             if tag == DiffTag::Equal {
                 continue;
             }
-            let (old_items, new_items) = (&old[old_range.clone()], &new[new_range.clone()]);
+            let old_items = &old[old_range.clone()];
+            let new_items = &new[new_range.clone()];
             for offset in 0..old_items.len().max(new_items.len()) {
                 let new_item = new_items.get(offset);
                 let start = if new_item.is_some() {

@@ -57,7 +57,8 @@ impl<'a> Lines<'a> {
         let label = self.label(path);
         match edit {
             Edit::Order { old, new } => {
-                let (old, new) = (old.join(", "), new.join(", "));
+                let old = old.join(", ");
+                let new = new.join(", ");
                 self.lines.push(format!("{label}: order {old} → {new}"));
             }
             Edit::Value {
@@ -224,7 +225,8 @@ fn shorten(text: &str, kept_index: usize) -> String {
     let start = kept_index.saturating_sub(CONTEXT_LENGTH);
     let part: String = text.chars().skip(start).take(MAX_TEXT_LENGTH).collect();
     let mark = |is_cut: bool| if is_cut { "…" } else { "" };
-    let (before, after) = (mark(start > 0), mark(start + MAX_TEXT_LENGTH < length));
+    let before = mark(start > 0);
+    let after = mark(start + MAX_TEXT_LENGTH < length);
     format!("{before}{part}{after}")
 }
 

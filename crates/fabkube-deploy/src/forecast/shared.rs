@@ -8,7 +8,7 @@ use fabkube_yaml::{SetKind, YamlNode};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Shorter values, such as `2` or `1Gi`, are no secrets, and equal many others by chance.
+/// Shorter values, such as `2` or `1Gi`, are not treated as secrets: they often match by chance.
 const MIN_SECRET_LENGTH: usize = 5;
 /// Values of this length are also recognized within other text. Shorter ones can be common words.
 const MIN_DISTINCT_LENGTH: usize = 8;

@@ -159,7 +159,10 @@ impl<'a> Explainer<'a> {
 
     /// Whether a step changes only checksums, and restarts no pod that lacks a step of its own.
     fn follows_from_others(&self, step: &Step) -> bool {
-        let Some(object) = object_of(step).filter(|_| step.effect == Effect::Change) else {
+        if step.effect != Effect::Change {
+            return false;
+        }
+        let Some(object) = object_of(step) else {
             return false;
         };
         self.change.differences.edit_of(object).is_some_and(|edit| {

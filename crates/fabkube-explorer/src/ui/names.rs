@@ -89,7 +89,8 @@ impl<S: BlockSource> Pages<'_, S> {
             .flatten()
         {
             let text = |field: &str| row[field].as_str().unwrap_or_default();
-            let (name, channel) = (text("name"), text("channel"));
+            let name = text("name");
+            let channel = text("channel");
             let mut servers = row["servers"].as_object().into_iter().flatten();
             if name_matches(name, query) || servers.any(|(server, _)| name_matches(server, query)) {
                 matches.push(Match {

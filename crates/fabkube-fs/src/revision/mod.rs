@@ -44,9 +44,9 @@ pub struct Revision {
 /// What [`Revision::copy`] takes from a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Extent {
-    /// A file that is no private key. A folder stays empty.
+    /// A file, unless it is a private key. A folder stays empty.
     File,
-    /// A file that is no private key, or a folder with all such files.
+    /// A file, or a folder with all its files. Private keys are left out.
     Tree,
     /// Like [`Self::Tree`], but a file counts whatever its name, because the user has named it.
     Named,
@@ -167,7 +167,7 @@ impl Revision {
         }
     }
 
-    /// The sorted names in a folder of the revision; none if there is no such folder.
+    /// The sorted names in a folder of the revision. The list is empty if the folder is missing.
     pub fn names_in(&self, dir: &Path) -> Result<Vec<String>> {
         Ok(match self.resolve(dir)? {
             Some(entry) if entry.is_folder() => self.tree_of(&entry)?.keys().cloned().collect(),

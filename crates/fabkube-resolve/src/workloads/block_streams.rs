@@ -8,7 +8,8 @@ use fabkube_network::{FabricVersion, Network, Overrides};
 use fabkube_yaml::{Spanned, Value};
 
 const BLOCK_LIMIT: &str = "General.Limits.Concurrency.DeliverService";
-/// With BFT, a peer also streams the headers of blocks from all other orderers.
+/// The orderer's limit on streams of block headers. With BFT, a peer gets blocks from one orderer,
+/// and headers from all the others.
 const HEADER_LIMIT: &str = "General.Limits.Concurrency.DeliverHeaderService";
 const DEFAULT_BLOCK_LIMIT: u64 = 100;
 const NO_LIMIT: i64 = -1;

@@ -89,8 +89,8 @@ pub(crate) enum RepairOutcome {
     Repaired,
     /// A peer that has started from a snapshot lacks the blocks for a rebuild. Nothing has changed.
     LacksBlocks,
-    /// A peer's store of private data has this fault, so it is no base for a rebuild. Nothing has
-    /// changed.
+    /// A peer's store of private data has this fault, so a rebuild cannot start from it. Nothing
+    /// has changed.
     DamagedStore(String),
     /// A peer's blocks have a purge of private data, which a rebuild cannot pass. Nothing has changed.
     HasPurge,

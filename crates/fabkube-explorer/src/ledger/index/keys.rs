@@ -138,7 +138,7 @@ impl LedgerIndex {
 
     /// The chaincodes that have written anything, or have a definition.
     pub fn known_chaincodes(&self) -> Result<BTreeSet<String>, Error> {
-        let mut names = BTreeSet::from_iter(self.chaincodes()?);
+        let mut names: BTreeSet<String> = self.chaincodes()?.into_iter().collect();
         // Fabric 2 has one such key for each definition, and Fabric 1 the key NAME in `lscc`.
         for (chaincode, prefix) in [(LIFECYCLE_CHAINCODE, "namespaces/metadata/"), ("lscc", "")] {
             let selection = KeySelection {
