@@ -174,7 +174,7 @@ fn a_revoked_default_user_is_not_replaced_silently() {
 
 /// An API server whose lists are empty, except where `answer` has something else. That gets the
 /// method and the path of each request, without its query.
-fn empty_except(answer: impl Fn(&str) -> Option<(u16, Value)> + Send + 'static) -> String {
+pub fn empty_except(answer: impl Fn(&str) -> Option<(u16, Value)> + Send + 'static) -> String {
     routed_server(move |request| {
         let request = request
             .split('?')

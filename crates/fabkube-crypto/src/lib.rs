@@ -20,8 +20,8 @@ pub use msp::revocations::Revocations;
 pub use msp::trust::{ChannelMsp, TrustedItem};
 pub use rotate::{
     CaReplacementSelection, CertificateHolder, KeyReplacementSelection, RenewalOutcome,
-    RenewalSelection, Renewed, ReplacedCa, ReplacedKeys, Revoked, archive_and_replace,
-    newer_of_same_holder, newer_with_same_key, renew, revoke,
+    RenewalSelection, Renewed, ReplacedCa, ReplacedKeys, RevocationSelection, Revoked,
+    archive_and_replace, newer_of_same_holder, newer_with_same_key, renew, revoke,
 };
 pub use store::ca_rotation::rotation_in_cluster;
 pub use store::check::check_external_msp;
@@ -30,7 +30,6 @@ pub use store::check::gitignore::{
     gitignore_existing_keys, protect_existing_keys, warn_of_committable_keys, warn_of_keys_among,
 };
 pub use store::check::orphans::note_orphaned_folders;
-pub use store::deleted_admins::check_deleted_admins;
 pub use store::expired_ca::{ExpiredCa, time_shift_help, upgrade_for_expired_tls_ca};
 pub use store::expiry::{CertificateValidity, expiry_help, renewal_help};
 pub use store::inventory::{CertificateEntry, EntryRole, list_certificates};
@@ -59,6 +58,7 @@ pub use store::signing_identity::{
     SigningIdentity, administrators_of_removed_orgs, former_administrators, read_administrators,
 };
 pub use store::unfit::{hide_unusable_keys, is_for_other_namespace};
+pub use store::users::{Leaver, Leavers, OrgUsers, record_stored_users};
 pub use store::verify::verify;
 pub use store::wallet::{Credentials, Wallet, read_wallets};
 pub use x509::certificate::{Certificate, KeyKind, key_fingerprint};

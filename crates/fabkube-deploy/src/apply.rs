@@ -7,7 +7,9 @@ use crate::proposals::{self, WaitingProposal};
 use crate::removal::LateRemoval;
 use crate::state::CommandState;
 use crate::target::DeployTarget;
-use crate::{Error, Message, Question, UserInterface, discarding_warnings, run_until};
+use crate::{
+    DeployedUsers, Error, Message, Question, UserInterface, discarding_warnings, run_until,
+};
 use fabkube_channel::SignableUpdate;
 use fabkube_diagnostics::{Code, Problem, Problems};
 use fabkube_reconcile::Plan;
@@ -53,6 +55,7 @@ pub async fn plan(
 /// Leases, and fails with [`Error::Interrupted`].
 pub async fn apply(
     target: DeployTarget,
+    mut users: DeployedUsers,
     received_proposals: Vec<SignableUpdate>,
     user: &impl UserInterface,
     stop_signal: impl Future,
@@ -68,7 +71,17 @@ pub async fn apply(
     let result = run_until(stop_signal, Box::pin(apply_run.run(received_proposals))).await;
     // The run may have created claims, however it has ended.
     apply_run.protect_unplanned_volumes().await;
-    apply_run.state.finish(&apply_run.target, result).await
+    if matches!(result, Some(Ok(()))) {
+        users.drop_revoked();
+    }
+    // A certificate is valid as soon as it exists, so the users of a failed run count too.
+    let recorded = if apply_run.has_consent {
+        users.record(&apply_run.target.live.cluster).await
+    } else {
+        Ok(())
+    };
+    apply_run.state.finish(&apply_run.target, result).await?;
+    recorded
 }
 
 /// One run of the command `apply`.

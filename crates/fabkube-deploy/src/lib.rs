@@ -5,6 +5,7 @@
 //! command only through [`UserInterface`].
 
 mod apply;
+mod past;
 mod prepare;
 mod proposals;
 mod removal;
@@ -19,6 +20,7 @@ pub mod forecast;
 pub mod world_state;
 
 pub use apply::{apply, plan};
+pub use past::DeployedUsers;
 pub use prepare::{
     AppliedBy, DeployOptions, Prepared, prepare, prepare_despite_faults, read_retired_keys,
     rendered_files, stops_deployments,

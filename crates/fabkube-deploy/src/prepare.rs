@@ -51,8 +51,8 @@ pub struct DeployOptions {
     pub applied_by: AppliedBy,
     /// Whether this project may create channels that it shares with other companies (`--found`).
     pub may_create_shared_channels: bool,
-    /// Whether `--allow` switches off the guard for expired CAs in channels.
-    pub allows_expired_cas: bool,
+    /// The errors that `--allow` or `allow` accepts, for the guards that need the cluster.
+    pub allowed_codes: Vec<Code>,
     /// The stage that each org's CA replacement has reached in the cluster; `None` to use the
     /// stages in the lock file.
     pub ca_rotations: Option<Replacements>,
@@ -74,7 +74,7 @@ impl DeployOptions {
             templates: Templates::built_in().into(),
             applied_by: AppliedBy::Fabkube,
             may_create_shared_channels: false,
-            allows_expired_cas: false,
+            allowed_codes: Vec::new(),
             ca_rotations: None,
             running_blocks: Vec::new(),
             removed_orderers: None,
@@ -127,7 +127,7 @@ pub struct Prepared {
 
 /// Loads and builds a project as `render` does, and adds the input for plans and the data that
 /// their actions send. Writes nothing. Fails if the project has errors.
-pub fn prepare(options: DeployOptions, problems: &mut Problems) -> Result<Prepared, Stop> {
+pub fn prepare(mut options: DeployOptions, problems: &mut Problems) -> Result<Prepared, Stop> {
     let network = fabkube_pipeline::load_network(&options.project, problems)?;
     // With `--frozen`, this policy reports a draft that does not fit.
     let build_options = fabkube_pipeline::BuildOptions {
@@ -135,6 +135,8 @@ pub fn prepare(options: DeployOptions, problems: &mut Problems) -> Result<Prepar
         ..options.build_options()
     };
     let build = fabkube_pipeline::build(build_options, network, &options.templates, problems)?;
+    // The codes of `allow` are known only now.
+    options.allowed_codes.extend(problems.allowed_by_values());
     prepare_from_build(build, options, problems)
 }
 
@@ -318,7 +320,7 @@ fn prepare_from_build(
         limits,
         project: ProjectFacts {
             user_templates: build.user_templates(),
-            allows_expired_cas: options.allows_expired_cas,
+            allows_expired_cas: options.allowed_codes.contains(&Code::ExpiredCaInChannel),
             ..ProjectFacts::new(network, &wallets)
                 .with_imported_orderers(build.generated.artifacts.imported_orderers())
         },

@@ -516,6 +516,9 @@ codes! {
     FK1328 Error StuckPlan
     FK1329 Warning ForeignFields
     FK1330 Warning BlockStreamLimit
+    FK1331 Error DeletedUser {OnlyDeployments, Allowable}
+    FK1332 Error ExchangedVolumes {OnlyDeployments, AllowableOnce}
+    FK1333 Error RenamedNetwork {OnlyDeployments, AllowableOnce}
 }
 
 impl Code {

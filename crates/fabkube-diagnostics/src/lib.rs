@@ -198,6 +198,16 @@ impl Problems {
         self.allowed_by_values = codes;
     }
 
+    /// The codes of `allow` in values.yaml.
+    pub fn allowed_by_values(&self) -> &[Code] {
+        &self.allowed_by_values
+    }
+
+    /// The codes of `--allow`.
+    pub fn allowed_by_options(&self) -> &[Code] {
+        &self.policy.allowed_codes
+    }
+
     /// Whether `--allow` or `allow` in values.yaml names this code.
     pub fn is_allowed(&self, code: Code) -> bool {
         self.policy.allowed_codes.contains(&code) || self.allowed_by_values.contains(&code)

@@ -36,6 +36,7 @@ mod secrets;
 mod tools;
 mod tunnel;
 mod quota;
+mod users;
 mod volumes;
 mod workloads;
 mod write;
@@ -50,6 +51,7 @@ pub use logs::{LogRequest, PodSelector};
 pub use manifests::Manifests;
 pub use records::RestoreMarker;
 pub use tunnel::Tunnel;
+pub use users::RecordedUsers;
 pub use volumes::{StatefulSet, VOLUME_HELPER};
 pub use write::WriteMode;
 

@@ -388,6 +388,7 @@ impl Cluster {
         let config_map_names = [
             names::history_config_map(network),
             names::hosts_record(network),
+            names::users_record(network),
             names::stop_marker(network),
             names::restore_marker(network),
         ];

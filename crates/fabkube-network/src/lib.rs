@@ -132,10 +132,9 @@ pub struct Network {
     /// Whether volume claims get a finalizer; `None` if the user has not decided.
     #[serde(skip)]
     pub protects_volumes: Option<bool>,
-    /// The namespaces of orgs that are rendered only by default, although their names do not rule
-    /// out that other applications run there.
+    /// The namespaces that are rendered only because `namespaces.create` is not set.
     #[serde(skip)]
-    pub possibly_foreign_namespaces: Vec<Spanned<String>>,
+    pub namespaces_created_by_default: Vec<Spanned<String>>,
     pub addressing: Addressing,
     /// The context in the user's kubeconfig, if the files name one.
     #[serde(skip)]

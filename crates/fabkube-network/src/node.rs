@@ -86,6 +86,9 @@ pub struct Node {
     pub operations: OperationsPort,
     /// A peer's state database; `None` for an orderer.
     pub state_database: Option<StateDatabase>,
+    /// Where the user has chosen that database; `None` for the default one.
+    #[serde(skip)]
+    pub state_database_place: Option<Place>,
     /// The text of the ini file that overrides the settings of CouchDB's image. Peers with other
     /// databases have it too: if Kubernetes refuses their StatefulSet, the old one still mounts
     /// this file.

@@ -6,6 +6,8 @@
 //! 3. `assemble`: [`build()`] runs `generate`, and renders all objects.
 //! 4. `save`: [`Stores::save`] writes what is new. No other stage writes anything.
 //!
+//! [`Past`] judges their result against the earlier network.
+//!
 //! `render`, `check`, `plan` and `apply` run these stages. [`crate::commands`] builds the other
 //! offline commands from them.
 //!
@@ -45,6 +47,7 @@ pub(crate) mod load;
 pub(crate) mod generate;
 pub(crate) mod assemble;
 pub(crate) mod save;
+mod past;
 pub mod commands;
 mod threads;
 
@@ -53,6 +56,7 @@ pub use generate::{Generated, deployed_material, generate, imported_orderers};
 pub use load::environments::{Footprints, RenderedObjects};
 pub use load::load_network;
 pub use options::{BuildMode, BuildOptions, DraftPolicy};
+pub use past::Past;
 pub use save::ci::KeyLifetime;
 pub use save::ignored::{commit_advice, warn_of_gitignored_files};
 pub use save::lock_file::{load as load_lock, pin_blocks, save_ca_rotations};

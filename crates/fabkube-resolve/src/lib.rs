@@ -59,6 +59,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
     let orgs = orgs::build(cx, &layout);
     let job_pods = agents::job_pods(cx, &orgs, &layout.external_nodes.ips_by_host);
     let agents = agents::resolve(cx, &orgs);
+    let namespaces = namespaces::build(cx, &layout, &orgs, &job_pods, &agents);
     let kube_context = &cx.inputs.values.settings.kube_context;
 
     let network = Network {
@@ -81,12 +82,13 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         external_secrets: external_secrets::resolve(cx),
         openshift: cx.inputs.values.settings.openshift.enabled,
         common_namespace: layout.topology.placement.common_namespace(),
-        possibly_foreign_namespaces: namespaces::possibly_foreign(
+        namespaces_created_by_default: namespaces::created_by_default(
             cx,
             &layout.topology.placement,
             &orgs,
+            &namespaces,
         ),
-        namespaces: namespaces::build(cx, &layout, &orgs, &job_pods, &agents),
+        namespaces,
         job_pods,
         agents,
         topic_replicas: layout

@@ -20,6 +20,8 @@ pub const NO_LOCK: &Lock = &Lock {
     files: BTreeSet::new(),
     edits_since_genesis: BTreeMap::new(),
     has_conflicts_on_disk: false,
+    network_name: String::new(),
+    shared_namespaces: BTreeSet::new(),
     orgs: BTreeMap::new(),
     ca_rotations: BTreeMap::new(),
     channels: BTreeMap::new(),

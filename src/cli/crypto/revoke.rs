@@ -4,7 +4,7 @@ use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use crate::cli::terminal::one_line;
-use fabkube_crypto::Revoked;
+use fabkube_crypto::{RevocationSelection, Revoked};
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{advice, command};
 use fabkube_pipeline::commands;
@@ -12,8 +12,11 @@ use fabkube_pipeline::commands;
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Common names, or files with certificates
-    #[arg(value_name = "NAME", required = true)]
+    #[arg(value_name = "NAME", required_unless_present = "removed")]
     names: Vec<String>,
+    /// Revoke all users who have left your files
+    #[arg(long)]
+    removed: bool,
 }
 
 impl Args {
@@ -21,12 +24,19 @@ impl Args {
         let revocations = project_args.run_and_report(|problems| {
             commands::revoke(
                 &project_args.project(),
-                &self.names,
+                RevocationSelection {
+                    names: &self.names,
+                    includes_removed_users: self.removed,
+                },
                 problems,
                 &TerminalProgress::new(),
             )
         })?;
 
+        if revocations.is_empty() {
+            report::line("no user who has left your files has a valid certificate");
+            return Ok(());
+        }
         for revocation in &revocations {
             report::line(newly_revoked_message(revocation).unwrap_or_else(|| {
                 let holder = one_line(&revocation.holder);

@@ -3,6 +3,6 @@
 mod branches;
 mod ci;
 mod first_keys;
-mod merges;
+pub mod merges;
 mod renewal;
 mod reviews;

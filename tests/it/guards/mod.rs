@@ -1,6 +1,8 @@
 //! A guard stops a deployment on every route, and never stops the commands for an emergency.
 
 mod mistakes;
+mod past;
+mod users;
 mod volumes;
 
 use crate::support::{Project, Ran, words};

@@ -387,7 +387,7 @@ impl MspFolder {
     }
 
     /// Whether `admincerts` has this certificate.
-    pub(crate) fn lists_admin(&self, certificate: &Certificate) -> bool {
+    pub fn lists_admin(&self, certificate: &Certificate) -> bool {
         self.admincerts
             .iter()
             .flat_map(PemFile::certificate)

@@ -73,7 +73,7 @@ impl Revocations {
     }
 
     /// Whether a CA of the MSP has revoked this serial number, which is in hex.
-    pub(crate) fn is_serial_revoked(&self, serial: &str) -> bool {
+    pub fn is_serial_revoked(&self, serial: &str) -> bool {
         hex::decode(serial).is_ok_and(|serial| self.cas_by_serial.contains_key(&serial))
     }
 

@@ -438,8 +438,9 @@ impl<'a> CaReplacement<'a> {
         match usage {
             Usage::Identity => {
                 org_lock.ca_key.clone_from(&new_ca.key_fingerprint);
-                org_lock.admin_serials.clear();
                 // Channels drop the old CA, so its certificates need no revocation.
+                org_lock.admin_serials.clear();
+                org_lock.users.clear();
                 org_lock.holders.clear();
             }
             Usage::Tls => org_lock.tlsca_key.clone_from(&new_ca.key_fingerprint),
@@ -539,7 +540,13 @@ impl<'a> CaReplacement<'a> {
         }
 
         if !certs_to_revoke.is_empty() {
-            let crl = issuer.issue_revocation_list(&certs_to_revoke, issue::now())?;
+            let crl = issuer.issue_revocation_list(
+                &certs_to_revoke
+                    .iter()
+                    .map(|certificate| certificate.serial.clone())
+                    .collect(),
+                issue::now(),
+            )?;
             store.replace(&carried_over_crl_path, crl.as_bytes())?;
         }
         Ok(())

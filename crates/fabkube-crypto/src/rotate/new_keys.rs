@@ -5,6 +5,7 @@
 use super::adopt::Adoption;
 use super::checks::unknown_member_problem;
 use super::pairs::{Holder, NewPair};
+use super::revocation_lists::NewLists;
 use super::revoke::{Revocation, Revoked, possible_forgery_problem, require_issuer};
 use crate::store::check::{lock_file, old_keys};
 use crate::store::layout;
@@ -154,16 +155,21 @@ fn write_replacements(
     save_lock: impl FnOnce(&Lock) -> Result<(), Stop>,
 ) -> Result<Vec<ReplacedKeys>, Stop> {
     let KeyRequest { network, store, .. } = *request;
+    let revocations = replacements
+        .iter()
+        .map(|replacement| &replacement.revocation);
+    let lists = NewLists::sign(store, revocations, problems)?;
     let mut lock = request.lock.clone();
     for replacement in replacements {
         replacement.record_in_lock(&mut lock);
     }
     save_lock(&lock)?;
+    lists.write(store)?;
 
     // Sync before returning an error, so that the successful writes reach the disk.
     let write_result: Result<_, _> = replacements
         .iter()
-        .map(|replacement| replacement.write(store))
+        .map(|replacement| replacement.write(store, &lists))
         .collect();
     store.sync_to_disk()?;
     let replaced_keys = write_result?;
@@ -383,17 +389,11 @@ impl<'a> KeyReplacer<'a> {
         // The signing key is written last, so that an interrupted run leaves the revoked
         // certificate in place, and checks ask for the same command again.
         pairs.sort_by_key(|pair| pair.usage == Usage::Identity);
-        match self.prepare_revocation(&adoption, &pairs, problems) {
-            Ok(revocation) => Ok(Some(KeyReplacement {
-                holder,
-                pairs,
-                revocation,
-            })),
-            Err(problem) => {
-                problems.push(problem);
-                Ok(None)
-            }
-        }
+        Ok(Some(KeyReplacement {
+            revocation: self.prepare_revocation(&adoption, &pairs, problems),
+            holder,
+            pairs,
+        }))
     }
 
     /// The error that a member has no new key to adopt.
@@ -463,7 +463,7 @@ impl<'a> KeyReplacer<'a> {
         adoption: &Adoption<'_>,
         pairs: &[NewPair],
         problems: &mut Problems,
-    ) -> Result<Revocation<'a>, Problem> {
+    ) -> Revocation<'a> {
         let store = self.request.store;
         let name = adoption.holder.member.common_name();
         let org = self.request.network.org(adoption.holder.org.id);
@@ -471,7 +471,7 @@ impl<'a> KeyReplacer<'a> {
             |old_certs| Revocation::without_crl(org, self.stored_org, name, old_certs);
         let Some(signing_pair) = pairs.iter().find(|pair| pair.usage == Usage::Identity) else {
             // A new TLS key revokes nothing.
-            return Ok(without_crl(Vec::new()));
+            return without_crl(Vec::new());
         };
 
         let is_from_external_ca = signing_pair.has_existing_key();
@@ -493,16 +493,16 @@ impl<'a> KeyReplacer<'a> {
 
         if is_from_external_ca {
             // Write no CRL: the user has to revoke the old certificates at the external CA.
-            return Ok(without_crl(old_certs));
+            return without_crl(old_certs);
         }
         if let Some(problem) = possible_forgery_problem(org, self.stored_org, name) {
             problems.push(problem);
         }
-        let revocation = Revocation::new(store, org, self.stored_org, name, old_certs)?;
+        let revocation = Revocation::new(org, self.stored_org, name, old_certs);
         if let Some(problem) = revocation.reenrollment_warning(store) {
             problems.push(problem);
         }
-        Ok(revocation)
+        revocation
     }
 }
 
@@ -532,7 +532,7 @@ impl KeyReplacement<'_> {
         self.holder.record_in_lock(&self.pairs, lock);
     }
 
-    fn write(&self, store: &Store) -> Result<ReplacedKeys, Stop> {
+    fn write(&self, store: &Store, lists: &NewLists) -> Result<ReplacedKeys, Stop> {
         let generated_usages: Vec<_> = self
             .pairs
             .iter()
@@ -553,7 +553,7 @@ impl KeyReplacement<'_> {
             .iter()
             .find(|pair| pair.usage == Usage::Identity)
             .map(|pair| &pair.certificate);
-        let mut revocation_outcome = self.revocation.write(store, new_signing_cert)?;
+        let mut revocation_outcome = self.revocation.finish(store, lists, new_signing_cert)?;
         let are_all_keys_adopted = self.pairs.iter().all(NewPair::has_existing_key);
         if are_all_keys_adopted {
             // Adopted keys are certified outside fabkube, so that CA must revoke the old ones.

@@ -1,27 +1,35 @@
-//! Revokes keys. Each revocation is a list of its own, so that those of several people and of a
-//! Fabric CA add up without conflicts.
+//! Revokes keys, and takes their certificates out of `admincerts`.
 
 use super::checks::unknown_member_problem;
+use super::revocation_lists::NewLists;
 use super::{has_verifiably_signed, open_issuer};
 use crate::msp::folder::PemFile;
 use crate::msp::revocations::Revocations;
+use crate::store::check::orphans::orphaned_user_dirs;
 use crate::store::layout;
 use crate::store::missing::IssuingObstacle;
-use crate::store::own_ca::{
-    RevocationTarget, is_from_fabric_ca, key_recovery_help, revocation_steps,
-};
-use crate::store::reader::{self, IssuedCerts, StoredOrg};
+use crate::store::own_ca::{RevocationTarget, is_from_fabric_ca, revocation_steps};
+use crate::store::reader::{self, StoredOrg};
 use crate::store::request::KeyRequest;
+use crate::store::users::{OrgUsers, recorded_serials};
 use crate::x509::certificate::Certificate;
-use crate::x509::issue::{self, Issuer};
+use crate::x509::issue::Issuer;
 use crate::x509::profile::{Member, Usage};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
-use fabkube_fs::FileMode;
 use fabkube_network::Org;
-use fabkube_project::store::{Store, dated_name};
-use std::collections::BTreeSet;
+use fabkube_project::store::Store;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+
+/// Whose certificates to revoke.
+#[derive(Clone, Copy, Debug)]
+pub struct RevocationSelection<'a> {
+    /// The names of users, or of former nodes or users, or the paths of certificates.
+    pub names: &'a [String],
+    /// Whether to add all certificates of users that have left the files.
+    pub includes_removed_users: bool,
+}
 
 /// The result of revoking the certificates of one node or user.
 #[derive(Debug)]
@@ -39,75 +47,31 @@ pub struct Revoked {
 
 /// A revocation that is not written yet.
 pub(super) struct Revocation<'a> {
-    org: &'a Org,
-    stored_org: &'a StoredOrg,
-    holder_name: String,
+    pub org: &'a Org,
+    pub stored_org: &'a StoredOrg,
+    pub holder_name: String,
     /// The certificates to revoke, including those that are already revoked.
     pub certificates: Vec<Certificate>,
-    /// `None` if no certificate is newly revoked.
-    crl: Option<NewCrl>,
-}
-
-/// A signed revocation list that is not written yet.
-struct NewCrl {
-    pem: String,
-    certificate_count: usize,
+    /// The serial numbers that a list must have. Of some, only the lock file may be left.
+    pub serials: BTreeSet<Vec<u8>>,
 }
 
 impl<'a> Revocation<'a> {
-    /// Signs a revocation list for the certificates that are not revoked yet. Fails if one of them
-    /// is from a CA whose key is not here.
+    /// A revocation whose list has those of the certificates that the org's MSP accepts.
     pub(super) fn new(
-        store: &Store,
         org: &'a Org,
         stored_org: &'a StoredOrg,
         holder_name: &str,
         certificates: Vec<Certificate>,
-    ) -> Result<Self, Problem> {
-        let mut revocation = Self::without_crl(org, stored_org, holder_name, certificates);
-        let existing_revocations = Revocations::from_msp(&stored_org.msp);
-        let certs_to_revoke: Vec<_> = revocation
-            .certificates
-            .iter()
-            .filter(|certificate| !existing_revocations.is_revoked(certificate))
-            .filter(|certificate| stored_org.msp.has_issued(certificate, Usage::Identity))
-            .collect();
-        if certs_to_revoke.is_empty() {
-            return Ok(revocation);
+    ) -> Self {
+        Self {
+            serials: certificates
+                .iter()
+                .filter(|certificate| stored_org.msp.has_issued(certificate, Usage::Identity))
+                .map(|certificate| certificate.serial.clone())
+                .collect(),
+            ..Self::without_crl(org, stored_org, holder_name, certificates)
         }
-
-        let refusal_problem = |reason: &str| {
-            let message = format!("`{holder_name}` cannot be revoked here: {reason}");
-            Problem::new(Code::CannotRevoke, message).at(&org.place)
-        };
-        let revoke_at_ca_help = || {
-            advice!(
-                "have the CA revoke it; {}",
-                identity_revocation_steps(store, org, &certs_to_revoke)
-            )
-        };
-        let renewed_ca_cert = None;
-        let issuer =
-            open_issuer(org, stored_org, Usage::Identity, renewed_ca_cert).map_err(|obstacle| {
-                let mut default_help = key_recovery_help(org, stored_org, Usage::Identity);
-                default_help += revoke_at_ca_help();
-                refusal_problem(&obstacle.reason).help(obstacle.help.unwrap_or(default_help))
-            })?;
-        let is_issuer_of_all = certs_to_revoke
-            .iter()
-            .all(|certificate| certificate.is_issued_by(&issuer.certificate));
-        if !is_issuer_of_all {
-            return Err(refusal_problem("another CA has issued it").help(revoke_at_ca_help()));
-        }
-
-        let pem = issuer
-            .issue_revocation_list(&certs_to_revoke, issue::now())
-            .map_err(|stop| refusal_problem(&stop.to_string()))?;
-        revocation.crl = Some(NewCrl {
-            pem,
-            certificate_count: certs_to_revoke.len(),
-        });
-        Ok(revocation)
     }
 
     /// A revocation without a list, which only takes the certificates out of `admincerts`.
@@ -122,7 +86,7 @@ impl<'a> Revocation<'a> {
             stored_org,
             holder_name: holder_name.to_owned(),
             certificates,
-            crl: None,
+            serials: BTreeSet::new(),
         }
     }
 
@@ -151,30 +115,25 @@ impl<'a> Revocation<'a> {
         )
     }
 
-    /// Writes the list, and takes the certificates out of `admincerts`, where `new_cert` replaces
-    /// them.
-    pub(super) fn write(
+    /// Takes the certificates out of `admincerts`, where `new_cert` replaces them. `lists` are
+    /// already written.
+    pub(super) fn finish(
         &self,
         store: &Store,
+        lists: &NewLists,
         new_cert: Option<&Certificate>,
     ) -> Result<Revoked, Stop> {
-        let mut revoked = Revoked {
+        self.replace_in_admincerts(store, new_cert)?;
+        let (certificate_count, crl_path) = lists.outcome_of(self);
+        Ok(Revoked {
             holder: self.holder_name.clone(),
-            certificate_count: 0,
-            crl_path: None,
+            certificate_count,
+            crl_path: crl_path.map(|path| store.path(path)),
             needs_revocation_at_ca: self
                 .certificates
                 .iter()
                 .any(|certificate| is_from_fabric_ca(self.org, certificate)),
-        };
-        if let Some(crl) = &self.crl {
-            let path = self.unused_crl_path(store)?;
-            store.add(&path, crl.pem.as_bytes(), FileMode::Public)?;
-            revoked.certificate_count = crl.certificate_count;
-            revoked.crl_path = Some(store.path(&path));
-        }
-        self.replace_in_admincerts(store, new_cert)?;
-        Ok(revoked)
+        })
     }
 
     /// Removes the revoked certificates from all `admincerts`, and lists `new_cert` in their place.
@@ -213,24 +172,6 @@ impl<'a> Revocation<'a> {
                 .iter()
                 .any(|revoked_cert| revoked_cert.is_same_as(listed_cert))
         })
-    }
-
-    fn unused_crl_path(&self, store: &Store) -> Result<PathBuf, Stop> {
-        // A common name can contain any character, so sanitize it for use in a file name.
-        let is_safe = |c: char| c.is_ascii_alphanumeric() || "@-_.".contains(c);
-        let safe_name = self.holder_name.replace(|c: char| !is_safe(c), "_");
-        let stem = format!("{}-revoked", safe_name.trim_start_matches('.'));
-        let today = issue::now().date();
-
-        let mut number = 1;
-        loop {
-            let path = layout::org_msp_dir(self.org)
-                .join(format!("crls/{}.pem", dated_name(&stem, today, number)));
-            if !store.exists(&path)? {
-                return Ok(path);
-            }
-            number += 1;
-        }
     }
 }
 
@@ -295,69 +236,78 @@ pub(super) fn require_issuer(
     })
 }
 
-/// Revokes all certificates of some keys. A name is that of a user, of a former node or user, or
-/// the path of a certificate. Checks everything before it writes the first file.
+/// The certificates that a run revokes for one holder of an org.
+#[derive(Default)]
+struct Target<'a> {
+    certificates: Vec<Certificate>,
+    /// The serial numbers that the lock file has, in hex.
+    recorded_serials: Vec<&'a str>,
+}
+
+/// Revokes all certificates of some keys. Checks everything before it writes the first file.
 pub fn revoke(
     request: &KeyRequest<'_>,
-    names_or_paths: &[String],
+    selection: RevocationSelection<'_>,
     problems: &mut Problems,
 ) -> Result<Vec<Revoked>, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let stored_orgs = reader::read_orgs(network, store, problems)?;
-    let mut orgs = Vec::new();
-    for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
-        orgs.push((org, stored_org, IssuedCerts::read(store, org)?));
-    }
+    let mut unmatched: BTreeSet<_> = selection.names.iter().collect();
+    let files: BTreeMap<_, _> = unmatched
+        .iter()
+        .filter_map(|&path| Some((path, try_read_certificate(store, path)?)))
+        .collect();
 
     let mut revocations = Vec::new();
-    let unique_names: BTreeSet<_> = names_or_paths.iter().collect();
-    for name_or_path in unique_names {
-        let cert_from_file = try_read_certificate(store, name_or_path);
-        let mut has_match = false;
-        for (org, stored_org, issued_certs) in &orgs {
-            let holder_name = match &cert_from_file {
-                Some(certificate) => certificate.common_name.as_str(),
-                None => Member::all(org)
-                    .find(|member| member.has_name(name_or_path))
-                    .map_or(name_or_path.as_str(), Member::common_name),
-            };
-            let certificates = match &cert_from_file {
-                Some(certificate) if stored_org.msp.has_issued(certificate, Usage::Identity) => {
-                    vec![certificate.clone()]
-                }
-                Some(_cert_from_other_ca) => Vec::new(),
-                None => issued_certs.for_holder(holder_name),
-            };
-            if certificates.is_empty() {
-                continue;
-            }
+    for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
+        let revoked = Revocations::from_msp(&stored_org.msp);
+        let users = OrgUsers::from_stored(org, stored_org, &revoked, store);
+        let mut targets = BTreeMap::new();
+        if selection.includes_removed_users {
+            targets = removed_users(request, org, &users)?;
+        }
 
-            if let Some(problem) = possible_forgery_problem(org, stored_org, name_or_path) {
-                problems.push(problem);
-            }
-            has_match = true;
-            let certificates = issued_certs.including_same_key_certs(certificates);
-            let revocation = check_revocable(org, stored_org, &certificates)
-                .and_then(|()| Revocation::new(store, org, stored_org, holder_name, certificates));
-            match revocation {
-                Ok(revocation) => revocations.push(revocation),
-                Err(problem) => problems.push(problem),
+        for name in selection.names {
+            let (holder_name, target) = match files.get(name) {
+                Some(certificate) if stored_org.msp.has_issued(certificate, Usage::Identity) => {
+                    let target = Target {
+                        certificates: vec![certificate.clone()],
+                        ..Target::default()
+                    };
+                    (certificate.common_name.as_str(), target)
+                }
+                Some(_from_other_ca) => continue,
+                None => {
+                    let member = Member::all(org).find(|member| member.has_name(name));
+                    let name = member.map_or(name.as_str(), Member::common_name);
+                    (name, Target::for_holder(request, org, &users, name)?)
+                }
+            };
+            if !target.certificates.is_empty() || !target.recorded_serials.is_empty() {
+                unmatched.remove(name);
+                problems.extend(possible_forgery_problem(org, stored_org, name));
+                let whole: &mut Target<'_> = targets.entry(holder_name.to_owned()).or_default();
+                whole.certificates.extend(target.certificates);
+                whole.recorded_serials.extend(target.recorded_serials);
             }
         }
-        if !has_match {
-            problems.push(match cert_from_file {
-                Some(_) => unknown_issuer_problem(Path::new(name_or_path)),
-                None => unknown_holder_problem(name_or_path, request),
-            });
-        }
+        revocations.extend(prepare(org, stored_org, &users, targets, problems)?);
     }
-    problems.stop_on_errors()?;
+    for name in unmatched {
+        problems.push(if files.contains_key(name) {
+            unknown_issuer_problem(Path::new(name))
+        } else {
+            unknown_holder_problem(name, request)
+        });
+    }
+    let lists = NewLists::sign(store, revocations.iter(), problems)?;
+    lists.write(store)?;
 
     let no_new_cert = None;
     // Sync and warn before returning an error, because earlier writes may have succeeded.
     let write_result = revocations
         .iter()
-        .map(|revocation| revocation.write(store, no_new_cert))
+        .map(|revocation| revocation.finish(store, &lists, no_new_cert))
         .collect();
     store.sync_to_disk()?;
     for revocation in &revocations {
@@ -366,6 +316,86 @@ pub fn revoke(
         }
     }
     write_result
+}
+
+impl<'a> Target<'a> {
+    /// All certificates of a holder that the store or the lock file has.
+    fn for_holder(
+        request: &KeyRequest<'a>,
+        org: &Org,
+        users: &OrgUsers<'_>,
+        name: &str,
+    ) -> Result<Self, Stop> {
+        let org_lock = request.org_lock(org).into_iter();
+        Ok(Self {
+            certificates: users.issued()?.for_holder(name),
+            recorded_serials: org_lock
+                .flat_map(|org_lock| recorded_serials(org_lock, name))
+                .map(String::as_str)
+                .collect(),
+        })
+    }
+}
+
+/// The valid certificates of an org's users that have left the files, by name.
+fn removed_users<'a>(
+    request: &KeyRequest<'a>,
+    org: &Org,
+    users: &OrgUsers<'_>,
+) -> Result<BTreeMap<String, Target<'a>>, Stop> {
+    let mut targets = BTreeMap::new();
+    for leaver in users.leavers(&request.org_lock(org).cloned().unwrap_or_default())? {
+        let mut target = Target::for_holder(request, org, users, &leaver.name)?;
+        if leaver.is_listed {
+            target.certificates.clear();
+            let serials = &mut target.recorded_serials;
+            serials.retain(|serial| leaver.serials.contains(*serial));
+        }
+        targets.insert(leaver.name, target);
+    }
+    for name in orphaned_user_dirs(org, request.store)? {
+        if !users.valid_certificates(&name)?.is_empty() {
+            let target = Target::for_holder(request, org, users, &name)?;
+            targets.insert(name, target);
+        }
+    }
+    Ok(targets)
+}
+
+/// The revocations of some holders of an org. Reports those that the network needs.
+fn prepare<'a>(
+    org: &'a Org,
+    stored_org: &'a StoredOrg,
+    users: &OrgUsers<'_>,
+    targets: BTreeMap<String, Target<'_>>,
+    problems: &mut Problems,
+) -> Result<Vec<Revocation<'a>>, Stop> {
+    let issued = users.issued()?;
+    let by_serial: BTreeMap<_, _> = issued
+        .certificates()
+        .map(|certificate| (&certificate.serial, certificate))
+        .collect();
+
+    let mut revocations = Vec::new();
+    for (name, mut target) in targets {
+        let mut bare_serials = Vec::new();
+        for serial in target.recorded_serials.iter().flat_map(hex::decode) {
+            // A pull request can write the serial number of a node into the lock file.
+            match by_serial.get(&serial) {
+                Some(&certificate) => target.certificates.push(certificate.clone()),
+                None => bare_serials.push(serial),
+            }
+        }
+        let certificates = issued.including_same_key_certs(target.certificates);
+        if let Err(problem) = check_revocable(org, stored_org, &certificates) {
+            problems.push(problem);
+            continue;
+        }
+        let mut revocation = Revocation::new(org, stored_org, &name, certificates);
+        revocation.serials.extend(bare_serials);
+        revocations.push(revocation);
+    }
+    Ok(revocations)
 }
 
 fn try_read_certificate(store: &Store, path: &str) -> Option<Certificate> {

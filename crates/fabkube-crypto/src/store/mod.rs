@@ -23,4 +23,4 @@ pub(crate) mod public_keys;
 pub(crate) mod provenance;
 pub(crate) mod signing_identity;
 pub(crate) mod wallet;
-pub(crate) mod deleted_admins;
+pub(crate) mod users;

@@ -12,6 +12,7 @@ use crate::x509::profile::Member;
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
 use fabkube_network::Org;
+use fabkube_project::lock::Lock;
 use fabkube_project::store::Store;
 use std::path::{Path, PathBuf};
 
@@ -60,7 +61,7 @@ pub fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<usize
         problems.push(incomplete_dirs_problem(store, &incomplete_dirs));
     }
 
-    note_orphaned_folders(network, store, problems)?;
+    note_orphaned_folders(network, store, &Lock::default(), problems)?;
     Ok(certificate_count)
 }
 

@@ -6,11 +6,13 @@
 //! - `assumed` makes the planner's observation from BASE.
 //! - `steps` gives each difference a step, for which `lines` puts the values into words.
 //! - `shared` keeps input that is not in the repository out of the result.
+//! - `access` finds who gains or loses access.
 //! - `warnings` finds the warnings that BASE lacks.
 //! - `doubts` finds what the plan does not show.
 //! - `pipe` says why `kubectl apply` would not be enough.
 //! - `renewal` counts the renewed certificates, and tells whether anything else changes.
 
+mod access;
 mod assumed;
 mod differences;
 mod doubts;
@@ -23,6 +25,7 @@ mod side;
 mod steps;
 mod warnings;
 
+pub use access::{AccessChange, AccessEdit};
 pub use renewal::Renewal;
 pub use shared::SharedInput;
 
@@ -30,18 +33,19 @@ use crate::target::{generation_steps, image_steps};
 use differences::Differences;
 use fabkube_channel::KeptBlock;
 use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, advice, command};
-use fabkube_pipeline::{BuildOptions, DraftPolicy, Footprints};
+use fabkube_pipeline::{BuildOptions, DraftPolicy, Footprints, Past};
 use fabkube_project::Project;
 use fabkube_reconcile::action::{Action, Step};
 use fabkube_reconcile::{Observed, Plan, RunMode};
 use fabkube_render::Templates;
 use side::{Side, build_base, public_wallets, with_severity};
+use std::collections::BTreeSet;
 
 /// What it takes to deploy a change. Later variants are worse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
-    /// No manifest changes.
+    /// No manifest changes, and nobody gains or loses access.
     None,
     /// `fabkube render | kubectl apply -f -` is enough.
     Pipe,
@@ -69,6 +73,7 @@ pub struct Forecast {
     /// The questions that only the running network can answer.
     pub open_questions: Vec<&'static str>,
     pub renewal: Renewal,
+    pub access: BTreeSet<AccessChange>,
 }
 
 impl Forecast {
@@ -82,6 +87,7 @@ impl Forecast {
             new_warnings: Vec::new(),
             open_questions: Vec::new(),
             renewal: Renewal::default(),
+            access: BTreeSet::new(),
         }
     }
 
@@ -144,6 +150,8 @@ struct Change {
     differences: Differences,
     /// The genesis blocks of BASE that the files have replaced, and that `apply` takes back.
     running_blocks: Vec<KeptBlock>,
+    /// The problem of an edit that a running network cannot get, even if the user has allowed it.
+    impossible_edit: Option<Problem>,
     /// The name of a script or a template of the Job that the user has changed or added.
     own_script: Option<String>,
 }
@@ -231,6 +239,16 @@ impl Change {
                 fabkube_pipeline::build(options, build.generated.network, &templates, problems)?;
         }
 
+        let mut impossible_edit = None;
+        if let Some(base) = &base {
+            let past_problems = Past::of_base(&base.build.generated).judge(&build.generated)?;
+            // No option makes such an edit possible.
+            let is_harmful = |problem: &&Problem| problem.code == Code::HarmfulEdit;
+            impossible_edit = past_problems.iter().find(is_harmful).cloned();
+            problems.extend(past_problems);
+            problems.stop_on_errors()?;
+        }
+
         // Neither the Job nor `apply` can deploy a chaincode without its package.
         build.bundle(&public_wallets(&build), problems)?;
         let deployed = base.as_ref().map(|base| &base.build);
@@ -254,6 +272,7 @@ impl Change {
             base,
             head,
             running_blocks,
+            impossible_edit,
             own_script: doubts::own_script(&templates),
         })
     }
@@ -261,8 +280,8 @@ impl Change {
     fn forecast(&self, shared: &SharedInput) -> Result<Forecast, Stop> {
         let mut observed = Observed::default();
         if let Some(base) = &self.base {
-            if let Some(problem) = self.head.build.impossible_edit_since(&base.build) {
-                return Ok(Forecast::impossible(vec![problem]));
+            if let Some(problem) = &self.impossible_edit {
+                return Ok(Forecast::impossible(vec![problem.clone()]));
             }
             observed = match assumed::observe(base, &self.head) {
                 Ok(observed) => observed,
@@ -289,7 +308,9 @@ impl Change {
         }
 
         let steps = self.deciding_steps(&plan, &observed);
-        let renewal = Renewal::find(self, &steps);
+        let access = access::changes(self.base.as_ref(), &self.head);
+        let mut renewal = Renewal::find(self, &steps);
+        renewal.changes_nothing_else &= access.is_empty();
         let observed_objects = observed.inventory.objects.keys().cloned().collect();
         let mut forecast = Forecast {
             open_questions,
@@ -298,7 +319,11 @@ impl Change {
         forecast.plan.steps = self.explained_steps(steps.clone(), &observed, shared, &renewal);
         if !self.differences.is_empty() || !steps.is_empty() || renewal.count > 0 {
             (forecast.verdict, forecast.reason) = self.judge(&steps, observed)?;
+        } else if !access.is_empty() {
+            let reason = "it changes who has access, but no manifest".to_owned();
+            (forecast.verdict, forecast.reason) = (Verdict::Pipe, reason);
         }
+        forecast.access = access;
         if forecast.verdict == Verdict::Pipe {
             Self::mark_objects_left_by_pipe(&mut forecast.plan.steps);
         }

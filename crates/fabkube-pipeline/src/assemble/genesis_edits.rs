@@ -29,7 +29,7 @@ const MAX_LISTED_PARTS: usize = 2;
 
 /// The edits of each channel that has any, by channel name, as the lock file records them. `lock`
 /// is the lock file before this run.
-pub(crate) fn find_edits_by_channel(
+pub(super) fn find_edits_by_channel(
     channels: &[PreparedChannel<'_>],
     lock: &Lock,
 ) -> BTreeMap<String, ChannelEdits> {
@@ -172,7 +172,7 @@ fn part_name(subject: &str) -> String {
 }
 
 /// Whether the edits of a channel change its orderers or their addresses.
-pub(super) fn affect_orderers(edits: &ChannelEdits) -> bool {
+pub(crate) fn affect_orderers(edits: &ChannelEdits) -> bool {
     edits.keys().any(|part| {
         part == CONSENTERS || part.ends_with(" Endpoints") || part.ends_with(" OrdererAddresses")
     })

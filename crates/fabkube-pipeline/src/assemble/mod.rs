@@ -7,19 +7,17 @@
 //! - `genesis_edits` notices edits since a genesis block that `kubectl apply` cannot deploy.
 //! - `jobs` renders the Jobs, with their scripts and files.
 //! - `object_facts` reads from the rendered objects what a plan needs.
-//! - `outages` notices the edits that would stop a running network, and that `apply` cannot make.
 //! - `removals` notices the nodes, channels and chaincodes that have left the files.
 
 pub(crate) mod bundle;
 mod descriptions;
-mod genesis_edits;
+pub(crate) mod genesis_edits;
 pub(crate) mod jobs;
 mod object_facts;
-mod outages;
 mod removals;
 
 use crate::save::{ignored, input_files, lock_file};
-use crate::{BuildMode, BuildOptions, Generated, generate};
+use crate::{BuildMode, BuildOptions, Generated, Past, generate};
 use bundle::BundleContent;
 use fabkube_channel::Faults;
 use fabkube_crypto::Wallet;
@@ -42,7 +40,7 @@ pub struct Build {
     /// All rendered objects, including those that only Jobs need.
     pub(crate) objects: Vec<Object>,
     /// The problem of an edit since the last render that not even `apply` can make: a note, or an
-    /// error that the user has allowed. Only [`build`] looks for one.
+    /// error that the user has allowed.
     impossible_edit: Option<Problem>,
 }
 
@@ -115,16 +113,8 @@ pub fn build(
     let kept_blocks = stores.kept_blocks(network)?;
     ignored::warn_of_gitignored_files(options.project, network, templates, &kept_blocks, problems)?;
     fabkube_crypto::warn_of_keys_counted_twice(network, &stores.keys, problems)?;
-    fabkube_crypto::note_orphaned_folders(network, &stores.keys, problems)?;
+    fabkube_crypto::note_orphaned_folders(network, &stores.keys, &stores.new_lock, problems)?;
     problems.stop_on_errors()?;
-
-    build.impossible_edit = outages::impossible_edit(&build.generated, &kept_blocks);
-    if let Some(problem) = &build.impossible_edit
-        && problem.severity == Severity::Error
-    {
-        problems.push(problem.clone());
-        problems.stop_on_errors()?;
-    }
     Ok(build)
 }
 
@@ -218,14 +208,22 @@ pub fn build_without_deploy_checks(
     generated.stores.new_lock.edits_since_genesis = edits;
     let user_kinds = objects.iter().filter_map(|object| object.user_kind.clone());
     generated.stores.new_lock.user_kinds.extend(user_kinds);
-    outages::record_msp_ids(&generated.network, &mut generated.stores.new_lock);
     removals::record_channels_and_chaincodes(&generated.network, &mut generated.stores.new_lock);
+
+    let mut changes = Past::of_last_render(&generated)?.judge(&generated)?;
+    let impossible_edit = changes
+        .iter()
+        .find(|problem| problem.code == Code::HarmfulEdit)
+        .cloned();
+    // `block_problems` has that note, in place of others.
+    changes.retain(|problem| problem.severity != Severity::Note);
+    problems.extend(changes);
     Ok(Build {
         generated,
         faults,
         content,
         objects,
-        impossible_edit: None,
+        impossible_edit,
     })
 }
 
@@ -415,14 +413,6 @@ impl Build {
             network: by_key(network_objects),
             jobs: by_key(job_objects),
         }
-    }
-
-    /// The problem that this build would stop a network that runs as `deployed` says, and that not
-    /// even `apply` can make the edit.
-    pub fn impossible_edit_since(&self, deployed: &Self) -> Option<Problem> {
-        let reason = outages::impossible_edit_since(&deployed.generated, &self.generated)?;
-        let message = format!("a running network cannot get this edit: {reason}");
-        Some(Problem::new(Code::HarmfulEdit, message).help(outages::UNDO_HELP))
     }
 
     /// Like [`Self::bundle`], from public files only. It lacks the chaincodes that cannot be packed.

@@ -1,7 +1,7 @@
 //! Lists, checks, renews and revokes the certificates of a network, and seals their keys.
 
 use crate::save::lock_file;
-use crate::{BuildOptions, Saved, generate, load};
+use crate::{BuildOptions, Saved, generate, load, past};
 use fabkube_crypto::{BackupKey, KeyRequirement};
 use fabkube_diagnostics::{NoProgress, Problems, Progress, Stop};
 use fabkube_network::{Network, Org, Stage};
@@ -39,15 +39,9 @@ pub fn generate_keys(
     let network = options.load_up_to(Stage::Keys, problems)?;
     let (material, mut stores) =
         generate::provision_keys(options, &network, Stage::Keys, problems)?;
-    // This records new administrators, which a later `render --frozen` cannot do.
-    fabkube_crypto::check_deleted_admins(
-        &network,
-        &material,
-        &stores.keys,
-        &mut stores.new_lock,
-        problems,
-    )?;
-    fabkube_crypto::note_orphaned_folders(&network, &stores.keys, problems)?;
+    // A later `render --frozen` cannot record the new users.
+    past::record_users(options.project, &network, &material, &mut stores)?;
+    fabkube_crypto::note_orphaned_folders(&network, &stores.keys, &stores.new_lock, problems)?;
     let saved = stores.save(problems)?;
     Ok((network.orgs, saved))
 }
@@ -88,8 +82,7 @@ pub fn verify_keys(
     fabkube_crypto::verify(&request, problems)
 }
 
-/// Renews certificates with their existing keys. The lock file stays unchanged, because it lists
-/// keys.
+/// Renews certificates with their existing keys.
 pub fn renew(
     project: &Project,
     selection: &fabkube_crypto::RenewalSelection<'_>,
@@ -227,16 +220,15 @@ pub fn trust_backup_key(
     })
 }
 
-/// Revokes all certificates of some keys. Each of `names` is a user, a former node or user, or the
-/// path of a certificate. Checks everything before it writes the first file.
+/// Revokes all certificates of some keys. Checks everything before it writes the first file.
 pub fn revoke(
     project: &Project,
-    names: &[String],
+    selection: fabkube_crypto::RevocationSelection<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<fabkube_crypto::Revoked>, Stop> {
     change_keys_and_pin_blocks(project, problems, progress, |request, problems| {
-        fabkube_crypto::revoke(request, names, problems)
+        fabkube_crypto::revoke(request, selection, problems)
     })
 }
 
@@ -253,6 +245,7 @@ fn change_keys_and_pin_blocks<T>(
 }
 
 /// Resolves the project's network, and runs a change of its keys with [`change_network_keys`].
+/// Then records the users' certificates, so that a later revocation finds all of them.
 fn change_project_keys<T>(
     project: &Project,
     problems: &mut Problems,
@@ -260,7 +253,22 @@ fn change_project_keys<T>(
     change: impl FnOnce(&fabkube_crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
-    change_network_keys(project, &network, problems, progress, change)
+    change_network_keys(
+        project,
+        &network,
+        problems,
+        progress,
+        |request, problems| {
+            let outcome = change(request, problems)?;
+            let old_lock = lock_file::load(project, &mut Problems::new())?;
+            let mut lock = old_lock.clone();
+            fabkube_crypto::record_stored_users(request.network, request.store, &mut lock)?;
+            if lock != old_lock {
+                lock.save(&project.lock_file())?;
+            }
+            Ok(outcome)
+        },
+    )
 }
 
 /// Runs a change that can add private keys, while other runs wait. Keeps the key for backups

@@ -2,8 +2,7 @@
 //! in memory. The changes wait in [`Stores`] until they are saved.
 //!
 //! - `drafts` replaces the genesis blocks that no longer fit the files, until they are pinned.
-//! - `namespace` refuses somebody else's namespace, and stored genesis blocks that name the
-//!   orderers of another one.
+//! - `namespace` refuses stored genesis blocks that name the orderers of another namespace.
 //! - `new_network` sets aside the stored keys and blocks that `--new-network` cannot use.
 
 mod drafts;
@@ -12,7 +11,7 @@ mod new_network;
 
 use crate::load::environments::hint_at_missing_nodes;
 use crate::save::{input_files, lock_file};
-use crate::{BuildMode, BuildOptions, KeyLifetime, Stores};
+use crate::{BuildMode, BuildOptions, KeyLifetime, Stores, past};
 use drafts::Drafts;
 use fabkube_chaincode::PackageIds;
 use fabkube_channel::{AddressForm, Artifacts, EncodingInput, StoredChannels};
@@ -36,6 +35,7 @@ pub struct Generated {
     /// Whether volume claims get their finalizer, or lose it. `None` leaves them alone, so that a
     /// checkout from before the first pin takes no protection away.
     pub protects_volumes: Option<bool>,
+    pub(crate) is_meant_to_last: bool,
     /// The unsaved keys, blocks and lock file.
     pub stores: Stores,
 }
@@ -52,7 +52,6 @@ pub fn generate(
 ) -> Result<Generated, Stop> {
     let mut stores = Stores::open(options, problems)?;
     input_files::report_missing(options.project, &stores.old_lock, problems)?;
-    namespace::check_is_own(options, &network, &stores.old_lock, problems);
     fabkube_chaincode::check_indexes(&network, problems)?;
     new_network::discard_unusable_files(options, &network, Stage::Deployment, &mut stores)?;
     if options.lock_policy() == LockPolicy::Replace {
@@ -74,29 +73,22 @@ pub fn generate(
 
     let tls_chains = material.public().tls_chains(&network);
     let package_ids = fabkube_chaincode::compute_package_ids(&network, &tls_chains, problems)?;
-    network.check_renamed_nodes(&stores.old_lock, problems);
 
-    network.record_deployed_nodes(&mut stores.new_lock);
+    past::record(&network, &mut stores.new_lock);
+    past::record_users(options.project, &network, &material, &mut stores)?;
     artifacts
         .orderer_history
         .record_in_lock(&mut stores.new_lock);
     lock_file::record_guessed_channels(&network, &mut stores.new_lock);
     package_ids.record_in_lock(&network, &mut stores.new_lock);
-    network.record_state_databases(&mut stores.new_lock);
-    fabkube_crypto::check_deleted_admins(
-        &network,
-        &material,
-        &stores.keys,
-        &mut stores.new_lock,
-        problems,
-    )?;
 
-    let is_meant_to_last = stores.new_lock.is_pinned() || options.project.environment.is_some();
+    let is_meant_to_last = past::is_meant_to_last(options.project, &network, &stores.new_lock);
     let protects_by_default = is_meant_to_last && !options.leaves_volumes_alone;
     Ok(Generated {
         protects_volumes: network
             .protects_volumes
             .or(protects_by_default.then_some(true)),
+        is_meant_to_last,
         network,
         material,
         artifacts,

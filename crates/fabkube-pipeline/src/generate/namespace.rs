@@ -1,69 +1,14 @@
-//! Refuses a namespace that may be somebody else's, and genesis blocks that lead to the orderers of
-//! another namespace.
+//! Refuses genesis blocks that lead to the orderers of another namespace.
 
-use crate::BuildOptions;
-use crate::save::lock_file;
 use fabkube_channel::{first_external_participant, read_genesis_block};
-use fabkube_diagnostics::words::list_all;
 use fabkube_diagnostics::{
-    Code, Place, Problem, Problems, Stop, ValuesFile, advice, command, help_with_new_network_hint,
+    Code, Place, Problem, Stop, advice, command, help_with_new_network_hint,
 };
 use fabkube_network::{Channel, HostPort, Network, Node, Role, addresses};
 use fabkube_project::Project;
-use fabkube_project::lock::{Lock, LockPolicy};
+use fabkube_project::lock::Lock;
 use fabkube_project::store::Store;
 use std::path::PathBuf;
-
-/// Reports new namespaces that other applications may use. The manifests would label them for those
-/// too, and deleting the manifests would delete their objects. Only the user can know that.
-pub(crate) fn check_is_own(
-    options: BuildOptions<'_>,
-    network: &Network,
-    lock: &Lock,
-    problems: &mut Problems,
-) {
-    let mut names: Vec<_> = network.possibly_foreign_namespaces.iter().collect();
-    let mut drop_known = |lock: &Lock| {
-        names.retain(|name| lock.namespaces().all(|known| known != name.value));
-    };
-    match options.lock_policy() {
-        // A new network starts with an empty lock.
-        LockPolicy::Replace => {
-            drop_known(&lock_file::load(options.project, &mut Problems::new()).unwrap_or_default());
-        }
-        _ => drop_known(lock),
-    }
-
-    let (noun, help) = match names.len() {
-        0 => return,
-        1 => (
-            "namespace",
-            advice!(
-                "if it is only for this network, write `create: true` under `namespaces` in {}; \
-                 otherwise, write `create: false`, and create the namespace yourself if it does not \
-                 exist",
-                ValuesFile
-            ),
-        ),
-        _ => (
-            "namespaces",
-            advice!(
-                "if all are only for this network, write `create: true` under `namespaces` in {}; \
-                 otherwise, write `create: false`, and create the missing ones yourself",
-                ValuesFile
-            ),
-        ),
-    };
-    let message = format!(
-        "the manifests would take over the {noun} {}, where other applications may run",
-        list_all(names.iter().map(|name| format!("`{name}`")))
-    );
-    problems.push(
-        Problem::new(Code::ForeignNamespace, message)
-            .at_places(names.iter().map(|name| name.place.clone()))
-            .help(help),
-    );
-}
 
 /// An orderer that a block expects in another namespace.
 struct MovedOrderer<'a> {

@@ -31,6 +31,8 @@ pub struct Stores {
     pub(crate) blocks: Store,
     /// The lock file before this build.
     pub old_lock: Lock,
+    /// With `--new-network`, the lock file of the replaced network.
+    pub(crate) replaced_lock: Option<Lock>,
     /// The lock file to save.
     pub new_lock: Lock,
     pub additions: Additions,
@@ -104,25 +106,25 @@ impl Stores {
         let lock_file = project.lock_file();
         let lock_bytes_at_open = fabkube_fs::named::read(&lock_file)?;
         let mut old_lock = Lock::load(&lock_file, options.lock_policy(), problems)?;
-        let mut user_kinds = old_lock.user_kinds.clone();
-        if options.lock_policy() == LockPolicy::Replace {
-            // The objects of the old network's templates may still be in the cluster.
-            let replaced_lock = lock_file::load(project, &mut Problems::new());
-            user_kinds = replaced_lock.unwrap_or_default().user_kinds;
-        }
+        let replaced_lock = (options.lock_policy() == LockPolicy::Replace)
+            .then(|| lock_file::load(project, &mut Problems::new()).unwrap_or_default());
         if let Some(ca_rotations) = options.ca_rotations {
             old_lock.ca_rotations.clone_from(ca_rotations);
         }
 
+        // The namespaces of a replaced network, and the objects of its templates, may still exist.
+        let cluster_lock = replaced_lock.as_ref().unwrap_or(&old_lock);
         Ok(Self {
             keys: keys.begin_staging(),
             blocks: blocks.begin_staging(),
             new_lock: Lock {
                 // This makes the locks differ if the file must be rewritten.
                 has_conflicts_on_disk: false,
-                user_kinds,
+                user_kinds: cluster_lock.user_kinds.clone(),
+                shared_namespaces: cluster_lock.shared_namespaces.clone(),
                 ..old_lock.clone()
             },
+            replaced_lock,
             old_lock,
             additions: Additions::default(),
             key_lifetime: KeyLifetime::default(),

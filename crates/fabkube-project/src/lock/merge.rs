@@ -219,7 +219,7 @@ impl Merge {
                 // The next two arms report nothing: their entries are recomputed from other files,
                 // where a real disagreement causes its own merge conflict.
                 [
-                    "deployed" | "chaincodes" | "editsSinceGenesis" | "stateDatabases",
+                    "network" | "deployed" | "chaincodes" | "editsSinceGenesis" | "stateDatabases",
                     ..,
                 ]
                 | ["orgs", _, "admins", _] => {}

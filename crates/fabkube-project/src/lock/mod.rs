@@ -6,11 +6,13 @@ mod databases;
 mod holders;
 mod merge;
 mod removed_orderers;
+mod users;
 
 pub use blocks::ChannelLock;
 pub use databases::DatabaseEngine;
 pub use holders::{CertificateLock, HolderLock};
 pub use removed_orderers::RemovedOrderers;
+pub use users::{UserCertificate, UserCertificates};
 
 use crate::choices::Role;
 use fabkube_diagnostics::{
@@ -43,6 +45,15 @@ pub struct Lock {
     /// Whether this value was merged from a file that still has its merge conflicts on disk.
     #[serde(skip)]
     pub has_conflicts_on_disk: bool,
+    /// `network.name` at the last render; empty if that render has not recorded it.
+    #[serde(rename = "network", skip_serializing_if = "String::is_empty")]
+    pub network_name: String,
+    /// The namespaces that were last rendered with `namespaces.create: false`.
+    #[serde(
+        rename = "sharedNamespaces",
+        skip_serializing_if = "BTreeSet::is_empty"
+    )]
+    pub shared_namespaces: BTreeSet<String>,
     /// The YAML files and templates that the project had at its last render, relative to its
     /// folder.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
@@ -280,9 +291,13 @@ pub struct OrgLock {
     #[serde(rename = "admin", skip_serializing_if = "String::is_empty")]
     pub admin_key: String,
     /// The serial number of the signing certificate of each further administrator, in hex, by common
-    /// name. One who has left the files stays here until the certificate is revoked.
+    /// name. One who has left the files stays here as long as in `users`.
     #[serde(rename = "admins", skip_serializing_if = "BTreeMap::is_empty")]
     pub admin_serials: BTreeMap<String, String>,
+    /// The signing certificates of all users but `Admin`. If the network is meant to last, those
+    /// that have left the files stay here until they are revoked.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub users: UserCertificates,
     /// The fingerprints of the TLS keys of the org's consenters, by common name.
     #[serde(rename = "consenters", skip_serializing_if = "BTreeMap::is_empty")]
     pub consenter_tls_keys: BTreeMap<String, String>,

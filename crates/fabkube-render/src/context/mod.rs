@@ -59,7 +59,7 @@ fn network_variable(network: &Network) -> Variable {
         tls,
         has_mutual_tls: _,
         protects_volumes: _,
-        possibly_foreign_namespaces: _,
+        namespaces_created_by_default: _,
         addressing,
         kube_context: _,
         inferred_version_reason: _,

@@ -10,7 +10,6 @@ mod ordering;
 mod orgs;
 mod plugins;
 mod sizes;
-mod state_databases;
 mod unique_names;
 mod unused;
 
@@ -61,7 +60,6 @@ pub(super) fn run(
         block_streams::check_limit(cx, network);
         counterparts::check(cx, network);
         plugins::check(cx, network);
-        state_databases::check(cx, network);
         collections::check(cx, network);
         consortium::check(cx, network);
         orgs::warn_of_removed_members(cx, channels);

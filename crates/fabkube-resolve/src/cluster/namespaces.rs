@@ -230,34 +230,33 @@ fn should_create(cx: &Context<'_>, name: &str) -> bool {
     cx.inputs.values.settings.namespaces.create.value && !is_system_namespace(name)
 }
 
-/// The namespaces of orgs that are rendered only by default, and whose names do not show that they
-/// are meant for this network. The name of the network or of an org does not show that: it is often
-/// that of a product or a stage, such as `shop` or `prod`.
-pub(crate) fn possibly_foreign(
+/// The namespaces that are rendered although the user has not asked for that.
+pub(crate) fn created_by_default(
     cx: &Context<'_>,
     placement: &NamespacePlacement<'_>,
     orgs: &[Org],
+    namespaces: &[Namespace],
 ) -> Vec<Spanned<String>> {
     if !is_default(&cx.inputs.values.settings.namespaces.create) {
         return Vec::new();
     }
 
-    let own_prefix = format!("{}-", cx.network_name);
-    let is_own = |name: &str| name.starts_with(&own_prefix) || name.contains("fabric");
-    let place_for = |org: &Org| match placement {
-        NamespacePlacement::Single(_) => place_of_name(cx),
-        NamespacePlacement::PerOrg(namespaces_by_org) => namespaces_by_org
-            .iter()
-            .find(|(_, name)| name.value == org.namespace)
-            .map(|(_, name)| name.place.clone()),
+    let place_of = |namespace: &str| {
+        let org = orgs.iter().find(|org| org.namespace == namespace)?;
+        let setting = match placement {
+            NamespacePlacement::Single(_) => place_of_name(cx),
+            NamespacePlacement::PerOrg(namespaces_by_org) => namespaces_by_org
+                .iter()
+                .find(|(_, name)| name.value == namespace)
+                .map(|(_, name)| name.place.clone()),
+        };
+        Some(setting.unwrap_or_else(|| org.place.clone()))
     };
-    group_by_namespace(orgs)
-        .into_iter()
-        .filter(|(name, _)| should_create(cx, name) && !is_own(name))
-        .filter_map(|(name, members)| {
-            let org = members.first()?;
-            let place = place_for(org).unwrap_or_else(|| org.place.clone());
-            Some(Spanned::new(name.to_owned(), place))
+    namespaces
+        .iter()
+        .filter(|namespace| namespace.create)
+        .map(|Namespace { name, .. }| {
+            Spanned::new(name.clone(), place_of(name).unwrap_or_default())
         })
         .collect()
 }

@@ -22,6 +22,7 @@ use fabkube_network::{
 };
 use fabkube_project::choices::{DatabaseKind, JoinBy, Rollout};
 use fabkube_project::values::NodeSettings;
+use fabkube_project::values::is_default;
 use fabkube_yaml::Value;
 use std::collections::BTreeMap;
 
@@ -118,6 +119,8 @@ impl NodeBuilder<'_> {
             awaited_folders: self.awaited_folders(draft.role),
             operations,
             state_database,
+            state_database_place: (!is_default(&node_settings.state_database))
+                .then(|| node_settings.state_database.place.clone()),
             couchdb_ini: self.couchdb_ini(draft),
             chaincode_runtime: chaincode_runtime.cloned(),
             genesis: self.genesis_secret(draft.role).cloned(),

@@ -15,7 +15,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, report};
 use fabkube_deploy::{AppliedBy, DeployOptions, DeployTarget, Prepared};
-use fabkube_diagnostics::{Code, Problems, Stop, advice, command};
+use fabkube_diagnostics::{Problems, Stop, advice, command};
 use fabkube_project::Project;
 use fabkube_project::watch::InputWatcher;
 use std::path::PathBuf;
@@ -78,7 +78,7 @@ impl PlanArgs {
                 AppliedBy::Fabkube
             },
             may_create_shared_channels: self.is_founder,
-            allows_expired_cas: problems.is_allowed(Code::ExpiredCaInChannel),
+            allowed_codes: problems.allowed_by_options().to_vec(),
             ..DeployOptions::new(project)
         })
     }
@@ -162,8 +162,10 @@ impl Args {
             .cluster_args
             .access(&prepared_project.generated.network);
         let apply_to_cluster = async |cluster| {
+            let users = prepared_project.judge_past(&cluster).await?;
             let target = DeployTarget::new(prepared_project, cluster);
-            let deployment = fabkube_deploy::apply(target, proposals, &terminal, interrupted());
+            let deployment =
+                fabkube_deploy::apply(target, users, proposals, &terminal, interrupted());
             Ok(Box::pin(deployment).await?)
         };
         Box::pin(access.run_unless_clock_skewed(project_args, apply_to_cluster)).await

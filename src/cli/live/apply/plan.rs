@@ -55,6 +55,7 @@ impl Args {
             .cluster_args
             .access(&prepared_project.generated.network);
         let plan_on_cluster = async |cluster| {
+            prepared_project.judge_past(&cluster).await?;
             let mut target = DeployTarget::new(prepared_project, cluster);
             let plan =
                 fabkube_deploy::plan(&mut target, &proposals, &Terminal::new(project_args)).await?;

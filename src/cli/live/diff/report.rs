@@ -6,8 +6,8 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::{Reporter, format_problem};
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
-use fabkube_deploy::forecast::{Forecast, Verdict};
-use fabkube_diagnostics::words::{count, format_minute, list_at_most};
+use fabkube_deploy::forecast::{AccessEdit, Forecast, Verdict};
+use fabkube_diagnostics::words::{count, format_minute, list_all, list_at_most};
 use fabkube_reconcile::action::{Action, Step};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -143,7 +143,7 @@ impl Report<'_> {
 
     fn lines(&self, network: &NetworkForecast) -> Text {
         let forecast = &network.forecast;
-        let mut lines = Text::default();
+        let mut lines = access_lines(forecast);
         let renewal = &forecast.renewal;
         let mut steps = text::visible_steps(&forecast.plan);
         if renewal.count > 0 {
@@ -195,6 +195,7 @@ impl Report<'_> {
 
     pub(super) fn json(&self) -> Value {
         let mut steps = Vec::new();
+        let mut access = Vec::new();
         let mut problems = Vec::new();
         let mut warnings = Vec::new();
         let mut networks = Vec::new();
@@ -209,6 +210,12 @@ impl Report<'_> {
                 fields
             };
             steps.extend(plan::steps_json(&forecast.plan).map(in_environment));
+            access.extend(
+                forecast
+                    .access
+                    .iter()
+                    .map(|change| in_environment(json!(change))),
+            );
             for problem in &forecast.problems {
                 problems.push(in_environment(plan::problem_json(problem, &reporter)));
             }
@@ -237,11 +244,33 @@ impl Report<'_> {
             "renewedCertificates": renewed_count,
             "networks": networks,
             "steps": steps,
+            "access": access,
             "problems": problems,
             "warnings": warnings,
             "shared": self.shared_names,
         })
     }
+}
+
+/// One line for all holders whose access changes in the same way. It names each of them.
+fn access_lines(forecast: &Forecast) -> Text {
+    let mut lines = Text::default();
+    let changes: Vec<_> = forecast.access.iter().collect();
+    for group in changes.chunk_by(|one, next| one.change == next.change && one.role == next.role) {
+        let (title, color) = match group[0].change {
+            AccessEdit::NewIdentity => ("+ new identity", AnsiColor::Green),
+            AccessEdit::NewKey => ("~ new key", AnsiColor::Yellow),
+            AccessEdit::RemovedIdentity => ("- removed identity", AnsiColor::Red),
+            AccessEdit::RevokedIdentity => ("- revoked identity", AnsiColor::Red),
+            AccessEdit::RestoredIdentity => ("+ no longer revoked", AnsiColor::Green),
+        };
+        let title = one_line(&format!("{title} ({})", group[0].role));
+        let names = one_line(&list_all(group.iter().map(|change| &change.name)));
+        lines
+            .paint(color.on_default(), &title)
+            .push(format!(": {names}\n"));
+    }
+    lines
 }
 
 fn conclusion(forecast: &Forecast) -> String {

@@ -10,15 +10,17 @@ use crate::x509::profile::{Member, Usage};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabkube_network::{Network, Org, OrgKind};
+use fabkube_project::lock::{self, Lock};
 use fabkube_project::store::Store;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Adds a note with the folders of orgs, nodes and users that the user's files do not name, if
-/// there are any. Revoked nodes and users need no note.
+/// there are any. Revoked nodes and users need no note, and the users in `lock` have an error.
 pub fn note_orphaned_folders(
     network: &Network,
     store: &Store,
+    lock: &Lock,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let mut orphans = Vec::new();
@@ -32,6 +34,13 @@ pub fn note_orphaned_folders(
         }
     }
     for org in &network.orgs {
+        if let Some(org_lock) = lock.orgs.get(&lock::folder_key(&org.dir())) {
+            let users_dir = org.dir().join(layout::USERS_DIR);
+            orphans.retain(|dir| {
+                let name = dir.strip_prefix(&users_dir).ok().and_then(Path::to_str);
+                name.is_none_or(|name| !org_lock.users.contains_key(name))
+            });
+        }
         remove_revoked_members(&mut orphans, org, store)?;
     }
     if orphans.is_empty() {
@@ -108,16 +117,29 @@ pub(crate) fn orphaned_dirs(network: &Network, store: &Store) -> Result<Vec<Path
         }
     }
 
-    // Skip folders with only keys: git ignores keys, so switching branches leaves them behind.
-    orphans.retain(|dir| {
-        let has_only_keys = store
-            .dir()
-            .walk(dir)
-            .is_ok_and(|files| files.iter().all(|file| fabkube_fs::is_key_file(file)));
-        !has_only_keys
-    });
+    orphans.retain(|dir| !has_only_keys(store, dir));
     orphans.sort();
     Ok(orphans)
+}
+
+/// The names of the folders of an org's users that are not in the network.
+pub(crate) fn orphaned_user_dirs(org: &Org, store: &Store) -> Result<BTreeSet<String>, Stop> {
+    let users_dir = org.dir().join(layout::USERS_DIR);
+    let mut names: BTreeSet<_> = store.list(&users_dir)?.into_iter().collect();
+    for user in &org.users {
+        names.remove(&user.common_name);
+    }
+    names.retain(|name| {
+        let dir = users_dir.join(name);
+        store.dir().is_dir(&dir).unwrap_or(true) && !has_only_keys(store, &dir)
+    });
+    Ok(names)
+}
+
+/// Whether a folder is what git leaves of a member after a change of branches: its ignored keys.
+fn has_only_keys(store: &Store, dir: &Path) -> bool {
+    let files = store.dir().walk(dir);
+    files.is_ok_and(|files| files.iter().all(|file| fabkube_fs::is_key_file(file)))
 }
 
 fn orphaned_member_dirs(

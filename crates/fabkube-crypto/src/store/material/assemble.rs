@@ -111,6 +111,7 @@ fn org_material(
     let revoked_nodes = revoked_node_names(org, org_lock, &stored_org.revoked_certs, &revocations);
     let certs = OrgCerts {
         revoked_nodes,
+        revoked_certs: stored_org.revoked_certs.certificates().cloned().collect(),
         revocations,
         msp: stored_org.msp,
         ca,

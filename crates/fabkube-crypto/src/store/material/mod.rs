@@ -50,6 +50,8 @@ pub struct OrgCerts {
     /// The common names of the nodes that have a revoked certificate, current or old, in the org's
     /// folder.
     pub revoked_nodes: Vec<String>,
+    /// The revoked signing certificates in the org's folder.
+    pub revoked_certs: Vec<Certificate>,
     pub ca: Certificate,
     pub tlsca: Certificate,
     /// The certificates of each node, in the order of `Org::nodes`.

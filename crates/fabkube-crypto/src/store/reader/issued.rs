@@ -11,11 +11,14 @@ use fabkube_network::Org;
 use fabkube_project::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 /// Signing certificates, with their paths in the folder of their org.
 #[derive(Debug, Default)]
 pub(crate) struct IssuedCerts {
     files: Vec<(PathBuf, Certificate)>,
+    /// The positions in `files` for each name of a holder, and for each fingerprint of a key.
+    positions: OnceLock<BTreeMap<String, BTreeSet<usize>>>,
 }
 
 /// Serial numbers in hex, split by whether they belong to ordinary users.
@@ -42,10 +45,38 @@ impl IssuedCerts {
                 files.push((relative_path.to_owned(), certificate));
             }
         }
-        Ok(Self { files })
+        Ok(Self::new(files))
     }
 
-    fn certificates(&self) -> impl Iterator<Item = &Certificate> {
+    fn new(files: Vec<(PathBuf, Certificate)>) -> Self {
+        Self {
+            files,
+            positions: OnceLock::new(),
+        }
+    }
+
+    fn look_up(&self, name_or_key: &str) -> impl Iterator<Item = &Certificate> + use<'_> {
+        let positions = self.positions.get_or_init(|| {
+            let mut positions = BTreeMap::<_, BTreeSet<_>>::new();
+            for (position, (path, certificate)) in self.files.iter().enumerate() {
+                let mut words = vec![&*certificate.common_name, &certificate.key_fingerprint];
+                if is_in_folder(path, "signcerts") {
+                    words.extend(path.iter().nth(1).and_then(|holder| holder.to_str()));
+                }
+                for word in words {
+                    positions
+                        .entry(word.to_owned())
+                        .or_default()
+                        .insert(position);
+                }
+            }
+            positions
+        });
+        let found = positions.get(name_or_key).into_iter().flatten();
+        found.map(|&position| &self.files[position].1)
+    }
+
+    pub(crate) fn certificates(&self) -> impl Iterator<Item = &Certificate> {
         self.files.iter().map(|(_, certificate)| certificate)
     }
 
@@ -55,9 +86,9 @@ impl IssuedCerts {
             return Ok(Self::default());
         }
         let revocations = Revocations::from_msp(msp);
-        let Self { mut files } = Self::read(store, org)?;
+        let Self { mut files, .. } = Self::read(store, org)?;
         files.retain(|(_, certificate)| revocations.is_revoked(certificate));
-        Ok(Self { files })
+        Ok(Self::new(files))
     }
 
     /// Reads the valid signing certificates in an org's folder whose key has another valid
@@ -68,7 +99,7 @@ impl IssuedCerts {
         let is_valid = |cert: &Certificate| {
             !revocations.is_revoked(cert) && msp.has_issued(cert, Usage::Identity)
         };
-        let Self { mut files } = Self::read(store, org)?;
+        let Self { mut files, .. } = Self::read(store, org)?;
 
         // Drop certificates that predate NodeOUs, because Fabric rejects them without a role.
         if OuConfig::parse_or_default(msp.config_yaml.as_ref()).has_node_ous() {
@@ -104,20 +135,17 @@ impl IssuedCerts {
             .filter(|(_, cert)| is_valid(cert))
             .cloned()
             .collect();
-        Ok(Self {
-            files: renewed_files,
-        })
+        Ok(Self::new(renewed_files))
     }
 
     /// Whether one of the certificates is for the key with this fingerprint.
     pub(crate) fn has_key(&self, key: &str) -> bool {
-        self.certificates()
-            .any(|certificate| certificate.key_fingerprint == key)
+        !self.for_key(key).is_empty()
     }
 
     /// The certificates for the key with this fingerprint.
     pub(crate) fn for_key(&self, key: &str) -> Vec<Certificate> {
-        self.certificates()
+        self.look_up(key)
             .filter(|certificate| certificate.key_fingerprint == key)
             .cloned()
             .collect()
@@ -126,15 +154,7 @@ impl IssuedCerts {
     /// The certificates with this common name, or in the folder of the node or user with this name.
     /// The user's files need not name the holder any more.
     pub(crate) fn for_holder(&self, name: &str) -> Vec<Certificate> {
-        self.files
-            .iter()
-            .filter(|(path, certificate)| {
-                let is_in_own_folder = path.iter().nth(1).is_some_and(|holder| holder == name);
-                (is_in_own_folder && is_in_folder(path, "signcerts"))
-                    || certificate.common_name == name
-            })
-            .map(|(_, certificate)| certificate.clone())
-            .collect()
+        self.look_up(name).cloned().collect()
     }
 
     /// The serial numbers, in hex, of the certificates in the folders of users other than the org's
@@ -172,10 +192,9 @@ impl IssuedCerts {
             .iter()
             .map(|certificate| certificate.key_fingerprint.clone())
             .collect();
-        let mut matching_certs: Vec<_> = self
-            .certificates()
-            .filter(|certificate| keys.contains(&certificate.key_fingerprint))
-            .cloned()
+        let mut matching_certs: Vec<_> = keys
+            .iter()
+            .flat_map(|key| self.for_key(key))
             .chain(certificates)
             .collect();
         // Whole encodings are compared, so that a planted copy with a broken signature cannot

@@ -243,7 +243,7 @@ impl Certificate {
 
     /// The first OU that names a role: `client`, `peer`, `admin` or `orderer`. `None` if no OU
     /// does.
-    pub(crate) fn role(&self) -> Option<&str> {
+    pub fn role(&self) -> Option<&str> {
         self.organizational_units
             .iter()
             .map(String::as_str)
@@ -254,6 +254,10 @@ impl Certificate {
     /// the holder asks for other attributes.
     pub(crate) fn is_enrolled(&self) -> bool {
         self.attributes.contains_key("hf.EnrollmentID")
+    }
+
+    pub fn serial_in_hex(&self) -> String {
+        hex::encode(&self.serial)
     }
 
     /// What the lock file records of a signing certificate.

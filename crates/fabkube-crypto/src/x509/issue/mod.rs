@@ -108,18 +108,14 @@ impl Issuer {
         Certificate::parse(text.as_bytes()).map_err(Stop::Internal)
     }
 
-    /// A revocation list with these certificates, as PEM.
+    /// A revocation list with these serial numbers, as PEM.
     pub(crate) fn issue_revocation_list(
         &self,
-        certificates: &[&Certificate],
+        serials: &BTreeSet<Vec<u8>>,
         now: OffsetDateTime,
     ) -> Result<String, Stop> {
         let ca = &self.certificate;
-        let serials: BTreeSet<_> = certificates
-            .iter()
-            .map(|certificate| &certificate.serial)
-            .collect();
-        let revoked_certs = serials.into_iter().map(|serial| RevokedCertParams {
+        let revoked_certs = serials.iter().map(|serial| RevokedCertParams {
             serial_number: SerialNumber::from_slice(serial),
             revocation_time: now,
             reason_code: None,

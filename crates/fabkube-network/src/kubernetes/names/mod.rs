@@ -401,6 +401,11 @@ pub fn history_config_map(network: &str) -> String {
     format!("{network}-history")
 }
 
+/// The name of the ConfigMap with the users that `apply` has deployed.
+pub fn users_record(network: &str) -> String {
+    format!("{network}-deployed-users")
+}
+
 /// The rendered ConfigMap with the hosts of the files, for the hosts files of pods.
 pub fn hosts_config_map(network: &str) -> String {
     format!("{network}-hosts")

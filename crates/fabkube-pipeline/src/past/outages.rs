@@ -1,40 +1,45 @@
 //! Notices the edits that would stop a running network, and that not even `apply` can make.
-//!
-//! The last render stands for the running network, so the problem ends with the render that
-//! records the edit in the lock file. With pinned blocks, only `--allow` lets a render do that.
 
-use super::genesis_edits;
+use super::{Past, Source};
 use crate::Generated;
-use fabkube_channel::{BlockContent, KeptBlock, read_genesis_block};
+use crate::assemble::genesis_edits;
+use fabkube_channel::BlockContent;
 use fabkube_diagnostics::{Code, Problem, Severity, advice, command};
 use fabkube_network::addresses::normalize_host;
 use fabkube_network::{HostPort, Listener, Network, PreviousNode, previous_nodes};
 use fabkube_project::lock::{Lock, REMOVED_STATE, folder_key};
 
-pub(super) const UNDO_HELP: &str =
-    "undo the edit; `fabkube explain FK1122` has other ways, also for a new network";
-
-/// The problem that the manifests would stop a network that runs as it was last rendered: an error
-/// with pinned blocks, and a note with drafts, which may never have run. `None` does not mean that
-/// the manifests are harmless.
-pub(super) fn impossible_edit(generated: &Generated, kept_blocks: &[KeptBlock]) -> Option<Problem> {
-    let edit = Edit::new(generated, kept_blocks);
+/// The problem that the manifests would stop a network that runs as `past` says. `None` does not
+/// mean that they are harmless.
+pub(super) fn problem(past: &Past<'_>, generated: &Generated) -> Option<Problem> {
+    let edit = Edit::since(generated, past);
     let unknown_capability = edit.unknown_capability();
     // The lock file does not record the version of Fabric.
-    let can_be_recorded = unknown_capability.is_none();
+    let can_be_recorded = unknown_capability.is_none() && past.source != Source::Base;
     let certain_reason = unknown_capability
         .or_else(|| edit.changed_msp_id())
         .or_else(|| edit.moved_orderer_host());
     let stores = &generated.stores;
-    // Files that return to the genesis blocks usually undo what the Job has refused: a port, or the
-    // replacement of orderers.
-    let was_edited = can_be_recorded && !edit.old_lock.edits_since_genesis.is_empty();
+    // Files that return to earlier genesis blocks usually undo what the Job has refused: a port, or
+    // the replacement of orderers.
+    let was_edited = can_be_recorded && !past.lock.edits_since_genesis.is_empty();
     let may_be_undo =
         (certain_reason.is_none() || was_edited) && stores.new_lock.edits_since_genesis.is_empty();
+    let takes_block_back = stores
+        .new_lock
+        .channels
+        .values()
+        .any(|channel| past.lock.kept_fingerprints().contains(&channel.block_hash));
     let reason = certain_reason.or_else(|| edit.closed_port())?;
 
     let has_drafts = !stores.new_lock.is_pinned() || !stores.additions.replaced_blocks.is_empty();
-    if has_drafts || may_be_undo {
+    let is_note = match past.source {
+        // Trying things is free, also in an environment.
+        Source::LockFile => has_drafts || may_be_undo,
+        Source::Cluster => takes_block_back || may_be_undo,
+        Source::Base => false,
+    };
+    if is_note {
         let message =
             format!("a running network must not get this edit by `kubectl apply`: {reason}");
         let help = "if the network runs with your earlier files, undo the edit; `fabkube explain \
@@ -45,7 +50,8 @@ pub(super) fn impossible_edit(generated: &Generated, kept_blocks: &[KeptBlock]) 
         });
     }
 
-    let mut help = advice!("{UNDO_HELP}");
+    let mut help =
+        advice!("undo the edit; `fabkube explain FK1122` has other ways, also for a new network");
     if can_be_recorded {
         help += advice!(
             "\nif the earlier files had a typo that was never deployed, or the Job has refused them, \
@@ -53,7 +59,7 @@ pub(super) fn impossible_edit(generated: &Generated, kept_blocks: &[KeptBlock]) 
             command::fabkube("render --allow FK1122 >/dev/null")
         );
     }
-    if edit.changed_msp_id().is_some() {
+    if past.source == Source::LockFile && edit.changed_msp_id().is_some() {
         help += advice!(
             "\nif the genesis blocks have the typo too, and the network has never run, start \
              again instead: {}",
@@ -62,24 +68,6 @@ pub(super) fn impossible_edit(generated: &Generated, kept_blocks: &[KeptBlock]) 
     }
     let message = format!("a running network cannot get this edit: {reason}");
     Some(Problem::new(Code::HarmfulEdit, message).help(help))
-}
-
-/// Why the manifests of `wanted` would stop a network that runs as `deployed` says. Unlike the lock
-/// file of `wanted`, `deployed` has not recorded the edit.
-pub(super) fn impossible_edit_since(deployed: &Generated, wanted: &Generated) -> Option<String> {
-    let old_lock = &deployed.stores.new_lock;
-    let old_blocks = deployed
-        .artifacts
-        .blocks
-        .iter()
-        .filter(|block| block.newest_block.is_none())
-        .flat_map(|block| read_genesis_block(&block.bytes))
-        .collect();
-    let edit = Edit::since(wanted, old_lock, old_blocks);
-    edit.unknown_capability()
-        .or_else(|| edit.changed_msp_id())
-        .or_else(|| edit.moved_orderer_host())
-        .or_else(|| edit.closed_port())
 }
 
 /// Records the MSP IDs of the channels' members, with which the next render compares its own.
@@ -103,46 +91,14 @@ struct Edit<'a> {
     /// The other nodes of the last render, which kubectl leaves running.
     removed_nodes: Vec<PreviousNode<'a>>,
     /// The genesis blocks of the last render, except those of followed channels.
-    old_blocks: Vec<BlockContent>,
+    old_blocks: &'a [BlockContent],
     /// Whether the files differ from these blocks in a new way that the Job cannot deploy.
     is_refused: bool,
 }
 
 impl<'a> Edit<'a> {
-    fn new(generated: &'a Generated, kept_blocks: &[KeptBlock]) -> Self {
-        let Generated {
-            stores, artifacts, ..
-        } = generated;
-        let old_lock = &stores.old_lock;
-        let is_replaced = |channel: &String| stores.additions.replaced_blocks.contains_key(channel);
-        let is_old = |hash: &String| {
-            old_lock
-                .channels
-                .values()
-                .any(|entry| entry.block_hash == *hash)
-        };
-
-        let mut old_blocks = Vec::new();
-        for block in &artifacts.blocks {
-            // A block that the user has copied back is new to the lock file, and is the running
-            // one.
-            if block.newest_block.is_none()
-                && !is_replaced(&block.channel)
-                && old_lock.channels.contains_key(&block.channel)
-            {
-                old_blocks.extend(read_genesis_block(&block.bytes));
-            }
-        }
-        for block in kept_blocks {
-            if is_replaced(&block.content.channel) && is_old(&block.fingerprint) {
-                old_blocks.push(block.content.clone());
-            }
-        }
-        Self::since(generated, old_lock, old_blocks)
-    }
-
-    /// The edit since the render that had this lock file and these blocks.
-    fn since(generated: &'a Generated, old_lock: &'a Lock, old_blocks: Vec<BlockContent>) -> Self {
+    fn since(generated: &'a Generated, past: &'a Past<'_>) -> Self {
+        let old_lock = past.lock;
         let Generated {
             network, stores, ..
         } = generated;
@@ -154,7 +110,7 @@ impl<'a> Edit<'a> {
             old_lock,
             remaining_nodes,
             removed_nodes,
-            old_blocks,
+            old_blocks: &past.blocks,
             is_refused: !stores.additions.replaced_blocks.is_empty()
                 || stores.new_lock.edits_since_genesis != old_lock.edits_since_genesis,
         }
@@ -257,7 +213,7 @@ impl<'a> Edit<'a> {
         if old_hosts.is_empty() {
             return None;
         }
-        for block in &self.old_blocks {
+        for block in self.old_blocks {
             let addresses = self.old_orderer_addresses(block);
             old_hosts.extend(
                 addresses

@@ -2,11 +2,11 @@
 //! CouchDB refuses keys that start with `_`, and some JSON values, so only its peers mark such a
 //! transaction as invalid (Fabric's `ValidateKeyValue`).
 
-use crate::context::Context;
-use fabkube_diagnostics::{Code, Problem, Severity, ValuesFile, advice};
+use super::Past;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, help_with_new_network_hint};
 use fabkube_network::{Channel, Network, Node, previous_nodes};
-use fabkube_project::lock::DatabaseEngine;
-use fabkube_project::values::is_default;
+use fabkube_project::lock::{DatabaseEngine, Lock};
 use std::collections::BTreeSet;
 
 /// One of the project's peers, and other peers of its channel that have another database.
@@ -15,15 +15,16 @@ struct Mismatch<'a> {
     engine: DatabaseEngine,
     /// The other peers and their database, for the message.
     others: String,
-    remedy: &'static str,
-    severity: Severity,
+    remedy: Advice,
 }
 
-/// Reports each channel that has, or has had, peers with LevelDB and with CouchDB.
-pub(super) fn check(cx: &Context<'_>, network: &Network) {
+/// A problem for each channel that has, or has had, peers with LevelDB and with CouchDB. `lock` has
+/// the databases of other companies.
+pub(super) fn problems(past: &Past<'_>, network: &Network, lock: &Lock) -> Vec<Problem> {
+    let mut problems = Vec::new();
     let mut reported_peers = BTreeSet::new();
     for channel in &network.channels {
-        let Some(mismatch) = find_mismatch(cx, network, channel) else {
+        let Some(mismatch) = find_mismatch(past, network, channel, lock) else {
             continue;
         };
         let peer = mismatch.peer;
@@ -31,11 +32,6 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
             continue;
         }
 
-        let domain = &network.org(peer.id.org()).domain;
-        let settings = cx
-            .inputs
-            .values
-            .node_settings(peer.role.as_str(), domain, &peer.hostname);
         let message = format!(
             "in the channel `{}`, `{}` has {} and {}, so one write can fork their ledgers",
             channel.name, peer.name, mismatch.engine, mismatch.others
@@ -46,34 +42,29 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
             Code::MixedStateDatabases.to_string(),
             ValuesFile
         );
-        let setting = &settings.state_database;
-        let place = if is_default(setting) {
-            &channel.place
-        } else {
-            &setting.place
-        };
-        cx.report(Problem {
-            severity: mismatch.severity,
-            ..Problem::new(Code::MixedStateDatabases, message)
+        let place = peer.state_database_place.as_ref().unwrap_or(&channel.place);
+        problems.push(
+            Problem::new(Code::MixedStateDatabases, message)
                 .at(place)
-                .help(help)
-        });
+                .help(help),
+        );
     }
+    problems
 }
 
 fn find_mismatch<'a>(
-    cx: &Context<'_>,
+    past: &Past<'_>,
     network: &'a Network,
     channel: &Channel,
+    lock: &Lock,
 ) -> Option<Mismatch<'a>> {
     let peers = network.peers_with_engines(channel);
     let &(peer, engine) = peers.iter().min_by_key(|(_, engine)| *engine)?;
-    let mismatch = |others, remedy| Mismatch {
+    let mismatch = |others, remedy: &str| Mismatch {
         peer,
         engine,
         others,
-        remedy,
-        severity: Severity::Error,
+        remedy: remedy.into(),
     };
 
     if let Some((other_peer, other)) = peers.iter().find(|(_, other)| *other != engine) {
@@ -84,12 +75,7 @@ fn find_mismatch<'a>(
     }
 
     for msp_id in channel.external_msp_ids() {
-        let mut engines = cx
-            .lock
-            .external_databases
-            .get(&msp_id)
-            .into_iter()
-            .flatten();
+        let mut engines = lock.external_databases.get(&msp_id).into_iter().flatten();
         if let Some(other) = engines.find(|other| **other != engine) {
             return Some(mismatch(
                 format!("peers of `{msp_id}` have {other}"),
@@ -101,15 +87,15 @@ fn find_mismatch<'a>(
 
     // A peer that stays has changed its database together with the others, unless another of its
     // channels shows that it has had the new database all along.
-    let former = cx.lock.state_databases.get(&channel.name)?;
+    let former = past.lock.state_databases.get(&channel.name)?;
     let had_engine = |peer: &Node| {
         network.channels.iter().any(|other| {
             other.members.contains(&peer.id.org())
-                && cx.lock.state_databases.get(&other.name) == Some(&engine)
+                && past.lock.state_databases.get(&other.name) == Some(&engine)
         })
     };
     let has_remaining_peer = || {
-        let old_nodes = previous_nodes(cx.lock);
+        let old_nodes = previous_nodes(past.lock);
         peers.iter().any(|(peer, _)| {
             !had_engine(peer) && old_nodes.iter().any(|old| old.is_same_workload(peer))
         })
@@ -122,9 +108,8 @@ fn find_mismatch<'a>(
         "give the new peers the `stateDatabase` of the old ones; you can change it later, for all \
          peers together",
     );
-    // Drafts may never have run.
-    if !cx.lock.is_pinned() {
-        replacement.severity = Severity::Warning;
+    if past.may_never_have_run() {
+        replacement.remedy = help_with_new_network_hint(replacement.remedy);
     }
     Some(replacement)
 }
