@@ -39,6 +39,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     ),
     (Code::UnusableBase, "only in the report of `diff`"),
     (Code::UnknownEffect, "only in the report of `diff`"),
+    (Code::UnconfirmedRecipients, "needs sealed keys"),
+    (Code::OutdatedLockFile, "only from `generate --check`"),
     (Code::DeletedClaim, "needs a running pod"),
     (Code::VolumeNotGrown, "needs a running network"),
     (Code::ClashingBudget, "needs a running network"),

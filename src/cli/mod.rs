@@ -12,14 +12,17 @@ mod cluster_args;
 mod completions;
 mod crypto;
 mod duration;
+mod environments;
 mod explain;
 mod export;
 mod flow;
 mod formats;
 mod given_file;
+mod generate;
 mod graph;
 mod helm;
 mod help;
+mod identity;
 mod images;
 mod import;
 mod init;
@@ -106,6 +109,13 @@ enum Command {
                       fabkube render | kubectl apply -f -\n  \
                       fabkube render --output-dir manifests --secrets redact")]
     Render(render::Args),
+    /// Do all that follows an edit, for every environment
+    ///
+    /// Generates missing keys and genesis blocks, seals the keys if the project seals its keys, and
+    /// writes the manifests for reviews to `manifests`. Checks all environments before it writes
+    /// any. New keys in a sealed project need your identity in `FABKUBE_IDENTITY`.
+    #[command(after_help = "Examples:\n  fabkube generate\n  fabkube generate --check")]
+    Generate(generate::Args),
     /// Check the project for problems without writing anything
     #[command(after_help = "Examples:\n  fabkube check\n  fabkube check --deny-warnings")]
     Check(check::Args),
@@ -267,9 +277,13 @@ enum Command {
 
 impl Command {
     fn is_about_one_network(&self) -> bool {
+        if let Self::Crypto(command) = self {
+            return command.is_about_one_network();
+        }
         !matches!(
             self,
             Self::Init(_)
+                | Self::Generate(_)
                 | Self::Check(_)
                 | Self::Diff(_)
                 | Self::Explain(_)
@@ -327,6 +341,7 @@ fn set_up_and_run(
 ) -> anyhow::Result<()> {
     override_clock_for_tests()?;
     fabkube_pipeline::start_threads()?;
+    identity::offer_from_variable();
 
     if !matches!(command, Command::Init(_)) {
         project_args.check_dir(|| has_channel_option(&Cli::command(), matches))?;
@@ -361,6 +376,7 @@ fn run_command(command: Command, project_args: &ProjectArgs) -> anyhow::Result<(
         Command::Plan(args) => args.run(project_args),
         Command::Destroy(args) => args.run(project_args),
         Command::Render(args) => args.run(project_args),
+        Command::Generate(args) => args.run(project_args),
         Command::Check(args) => args.run(project_args),
         Command::Diff(args) => args.run(project_args),
         Command::Status(args) => args.run(project_args),

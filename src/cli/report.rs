@@ -279,6 +279,9 @@ pub(super) fn list_additions(project: &Project, additions: &Additions) {
         )),
         _ => line(format!("generated keys in `{}`", dir.display())),
     }
+    if additions.sealed_keys > 0 {
+        line(format!("sealed {}", count(additions.sealed_keys, "key")));
+    }
     list_generated(&additions.blocks);
     list_generated(&additions.ports);
 }

@@ -54,7 +54,7 @@ impl Case {
         self.project.write("network.yaml", &text);
         let files = fabkube_project::Project::in_dir(self.project.path());
         let mut problems = Problems::new();
-        let loaded = fabkube_pipeline::commands::load_wallets(&files, &mut problems);
+        let loaded = fabkube_pipeline::commands::load_wallets(&files, &|_| false, &mut problems);
         let (network, wallets) = loaded.unwrap_or_else(|_| panic!("{text}\n{problems:?}"));
         Desired::new(&network, &wallets, std::collections::BTreeSet::new())
     }

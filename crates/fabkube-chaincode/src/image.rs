@@ -146,7 +146,7 @@ pub struct ImageBuilder {
 }
 
 fn command_succeeds(program: &str, arguments: &[&str]) -> bool {
-    Command::new(program)
+    fabkube_fs::process::command(program)
         .args(arguments)
         .output()
         .is_ok_and(|output| output.status.success())
@@ -201,13 +201,18 @@ impl ImageBuilder {
                     image: image.clone(),
                     builder: self.program,
                 };
-                Self::run_or_fail(Command::new(self.program).args(["push", image]), push_error)
+                Self::run_or_fail(
+                    fabkube_fs::process::command(self.program).args(["push", image]),
+                    push_error,
+                )
             }
             Delivery::Load(cluster_tool, load_args) => {
                 let archive = temp_dir.path().join("image.tar");
                 self.save_image(image, &archive)?;
                 Self::run_or_fail(
-                    Command::new(cluster_tool).args(load_args).arg(archive),
+                    fabkube_fs::process::command(cluster_tool)
+                        .args(load_args)
+                        .arg(archive),
                     Error::Load(cluster_tool),
                 )
             }
@@ -215,7 +220,7 @@ impl ImageBuilder {
     }
 
     fn save_image(&self, image: &str, archive: &Path) -> Result<(), BuildFailure> {
-        let mut command = Command::new(self.program);
+        let mut command = fabkube_fs::process::command(self.program);
         if self.program == "buildah" {
             let target = format!("docker-archive:{}:{image}", archive.display());
             command.args(["push", image, &target]);
@@ -254,7 +259,7 @@ impl ImageBuilder {
             .map_err(Error::from)?;
         }
 
-        let mut command = Command::new(self.program);
+        let mut command = fabkube_fs::process::command(self.program);
         command.args(["build", "--tag", image]);
         if let Some(platform) = &build.platform {
             command.args(["--platform", platform]);

@@ -5,7 +5,7 @@ use crate::image::{BuildFailure, Error, ImageBuilder};
 use fabkube_network::ImageBuild;
 use serde_json::Value;
 use std::env;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 /// What builders print if the tag exists, but has no image for the platform.
 const OTHER_PLATFORM: [&str; 3] = [
@@ -201,7 +201,7 @@ impl ImageBuilder {
 
     /// What the builder prints for a command about an image.
     fn ask(&self, arguments: &[&str], image: &str) -> Result<Vec<u8>, Refusal> {
-        let output = Command::new(self.program)
+        let output = fabkube_fs::process::command(self.program)
             .args(arguments)
             .arg(image)
             .stdin(Stdio::null())

@@ -47,12 +47,15 @@ pub use store::reader::retired::{RetiredCa, RetiredKeys, archived_msps, retired_
 pub use store::replaced::{NetworkArchive, artifact_files, warn_of_current_keys_in_archives};
 pub use store::request::{ConsenterKeyKind, KeyInBlock, KeyRequest, KeyRequirement, OrgInBlock};
 pub use store::sealed::backup_key::{
-    BackupKey, backup_key, backup_recipient, generate_backup_key, trust_backup_key,
-    with_backup_proofs_updated,
+    BackupKey, backup_key, backup_recipient, generate_backup_key, resolve_backup_proofs,
+    trust_backup_key, with_backup_proofs_updated,
 };
 pub use store::sealed::encryption::{Identities, Recipient};
 pub use store::sealed::{
-    Audience, SealCounts, UnsealCounts, seal, unseal, warn_if_undeployable, warn_of_unsealed_keys,
+    Access, Consent, ListedRecipient, RecipientList, SealCounts, SealedFile, UnsealCounts,
+    check_list_fits_files, confirmed_lists, is_admin_key, is_ca_key, key_ids, keys_added_since,
+    reseal, seal, seal_new_keys, sealed_files, set_identity_source, unseal, unseal_in_memory,
+    unseal_to_disk, warn_if_undeployable, warn_of_unsealed_keys,
 };
 pub use store::signing_identity::{
     SigningIdentity, administrators_of_removed_orgs, former_administrators, read_administrators,

@@ -245,6 +245,7 @@ fn prepare_from_build(
         network, stores, ..
     } = &build.generated;
     let key_store = &stores.keys;
+    fabkube_crypto::unseal_in_memory(key_store, &fabkube_crypto::is_admin_key)?;
     let key_request = fabkube_crypto::KeyRequest::new(network, key_store, &stores.old_lock);
     let wallets = fabkube_crypto::read_wallets(&key_request, problems)?;
     // The store is opened again, so that only the keys that are already on disk are checked.
@@ -485,5 +486,12 @@ pub(crate) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Resu
 /// older backup can need them.
 pub fn read_retired_keys(project: &Project, network: &Network) -> Result<Vec<RetiredKeys>, Stop> {
     let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
+    fabkube_crypto::unseal_in_memory(&store, &|path| {
+        let is_archived = path
+            .iter()
+            .filter_map(|name| name.to_str())
+            .any(fabkube_crypto::is_archive_dir);
+        is_archived && path.iter().any(|name| name == "orderers")
+    })?;
     fabkube_crypto::retired_orderer_keys(network, &store)
 }

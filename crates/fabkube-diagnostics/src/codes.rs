@@ -519,6 +519,8 @@ codes! {
     FK1331 Error DeletedUser {OnlyDeployments, Allowable}
     FK1332 Error ExchangedVolumes {OnlyDeployments, AllowableOnce}
     FK1333 Error RenamedNetwork {OnlyDeployments, AllowableOnce}
+    FK1334 Error UnconfirmedRecipients
+    FK1335 Error OutdatedLockFile
 }
 
 impl Code {

@@ -350,7 +350,7 @@ fn read_line(dir: &Path, name: &str) -> Option<String> {
 /// repository, whose configuration starts programs. An archive can even contain a `.git`, so git
 /// may neither start a monitor nor fetch missing objects.
 pub(crate) fn git_command(work_tree: &Path) -> Command {
-    let mut command = Command::new("git");
+    let mut command = crate::process::command("git");
     command.arg("-C").arg(work_tree);
     // The repository may be untrusted, so git must not start a monitor or fetch anything.
     command.args(["-c", "core.fsmonitor="]);

@@ -21,6 +21,7 @@ mod links;
 pub mod named;
 mod named_path;
 mod new_dir;
+pub mod process;
 mod redirected;
 mod revision;
 mod secret_bytes;

@@ -169,7 +169,7 @@ fn nearby_folders_are_in_the_work_tree_or_beside_the_project() {
 fn a_pipe_in_a_project_is_not_opened() {
     let root = tree(&["network.yaml"]);
     let path = root.path().join("values.yaml");
-    let made = std::process::Command::new("mkfifo").arg(&path).status();
+    let made = crate::process::command("mkfifo").arg(&path).status();
     assert!(made.unwrap().success());
     assert_eq!(outcome(named::read(&plain_path(&path))), "SpecialFile");
     let dir = Dir::from_user_path(&plain_path(root.path())).unwrap();

@@ -37,7 +37,6 @@ impl Cluster {
 #[cfg(all(test, unix))]
 mod tests {
     use super::*;
-    use std::process::Command;
 
     #[test]
     fn a_domain_is_wrong_only_if_another_one_resolves_instead() {
@@ -47,7 +46,10 @@ mod tests {
                  echo search p.svc.corp svc.corp svc.host | ({OTHER_DOMAIN})"
             );
             let arguments = ["-ec", &script, "sh", "cluster.local", "/dev/stdin"];
-            let output = Command::new("sh").args(arguments).output().unwrap();
+            let output = fabkube_fs::process::command("sh")
+                .args(arguments)
+                .output()
+                .unwrap();
             assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{known}");
         }
     }

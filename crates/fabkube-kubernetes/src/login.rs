@@ -245,7 +245,9 @@ async fn run_plug_in(plug_in: &ExecConfig) -> Result<Credentials, Error> {
     }
     let info = json!({"apiVersion": plug_in.api_version, "kind": "ExecCredential", "spec": spec});
 
-    let mut command = Command::new(plug_in.command.as_deref().unwrap_or_default());
+    let mut command = Command::from(fabkube_fs::process::command(
+        plug_in.command.as_deref().unwrap_or_default(),
+    ));
     for variable in plug_in.env.iter().flatten() {
         if let (Some(name), Some(value)) = (variable.get("name"), variable.get("value")) {
             command.env(name, value);

@@ -5,13 +5,15 @@ use crate::cli::table::Table;
 use crate::cli::{print, report};
 use clap::ValueEnum;
 use fabkube_crypto::{
-    Certificate, CertificateEntry, CertificateValidity, DateSelection, EntryRole, renewal_help,
+    Access, Certificate, CertificateEntry, CertificateValidity, DateSelection, EntryRole,
+    renewal_help,
 };
 use fabkube_diagnostics::Stop;
 use fabkube_fs::to_slash_path;
 use fabkube_network::Period;
 use fabkube_pipeline::commands;
 use fabkube_project::clock;
+use fabkube_project::store::Store;
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
@@ -69,6 +71,9 @@ impl Args {
             ),
         };
         print(listing)?;
+        if by_date.is_none() && self.output != Format::Json {
+            print(recipients_table(&Store::open(&project.crypto_dir())?)?)?;
+        }
 
         if missing_count > 0 {
             report::line(format!(
@@ -102,6 +107,28 @@ impl Args {
         }
         Ok(problems.stop_on_errors()?)
     }
+}
+
+/// Who can unseal the keys; empty if the project seals none.
+fn recipients_table(store: &Store) -> Result<String, Stop> {
+    let unknown = |reason: &str| Ok(format!("\nwho can unseal the keys is unknown: {reason}\n"));
+    let list = match fabkube_crypto::check_list_fits_files(store) {
+        Ok(Some(list)) => list,
+        Ok(None) if fabkube_crypto::sealed_files(store)?.is_empty() => return Ok(String::new()),
+        Ok(None) => return unknown("they were sealed without a list, which `--to` writes"),
+        Err(Stop::Refused(problem)) => return unknown(&problem.message),
+        Err(stop) => return Err(stop),
+    };
+    let mut table = Table::new(&["RECIPIENT", "CAN UNSEAL", "PUBLIC KEY"]);
+    for entry in list.entries() {
+        let access = match entry.access {
+            Access::Owner => "all keys",
+            Access::Deployer => "all but the CAs' keys",
+            Access::Removed => "only older commits",
+        };
+        table.add_row(&[entry.name.clone(), access.to_owned(), entry.key.clone()]);
+    }
+    Ok(format!("\n{}", table.text()))
 }
 
 /// One row of `crypto list`: an expected certificate that exists, and when it expires.

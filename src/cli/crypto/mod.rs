@@ -5,6 +5,7 @@ mod renew;
 mod restore;
 mod revoke;
 mod seal;
+mod unseal;
 mod verify;
 
 pub(super) use restore::report_if_network_replaced;
@@ -49,15 +50,16 @@ pub(super) enum Command {
     Revoke(revoke::Args),
     /// Encrypt all private keys with age, so that you can commit them
     ///
-    /// Writes them to `crypto-config/sealed`. Run it again when keys or recipients change, and name
-    /// all recipients every time.
+    /// Writes them to `crypto-config/sealed`, and remembers the recipients. `--to` names all of
+    /// them. Without options, it seals the keys that lack a sealed copy.
     #[command(after_help = "Examples:\n  \
                             fabkube crypto seal --to ~/.ssh/id_ed25519.pub\n  \
-                            fabkube crypto seal --to ~/team.pub --deployer ~/ci.pub")]
-    Seal(seal::SealArgs),
+                            fabkube crypto seal --add colleague.pub\n  \
+                            fabkube crypto seal --remove carol")]
+    Seal(seal::Args),
     /// Restore missing private keys from their sealed copies
     #[command(after_help = "Examples:\n  fabkube crypto unseal -i ~/.ssh/id_ed25519")]
-    Unseal(seal::UnsealArgs),
+    Unseal(unseal::Args),
     /// Go back to the keys, blocks and lock file that `--new-network` has replaced
     #[command(after_help = "Examples:\n  fabkube crypto restore replaced-2026-11-20")]
     Restore(restore::Args),
@@ -72,6 +74,13 @@ pub(super) struct GenerateArgs {
 }
 
 impl Command {
+    pub(super) fn is_about_one_network(&self) -> bool {
+        match self {
+            Self::Seal(args) => args.is_about_one_network(),
+            _ => true,
+        }
+    }
+
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         match self {
             Self::Generate(args) => args.run(project_args),
@@ -103,6 +112,13 @@ impl GenerateArgs {
         })?;
         let crypto_dir = project.crypto_dir();
         report::list_generated_in(&crypto_dir, &saved.additions.keys);
+
+        if saved.additions.sealed_keys > 0 {
+            report::line(format!(
+                "sealed {}",
+                count(saved.additions.sealed_keys, "key")
+            ));
+        }
 
         let member_count: usize = orgs
             .iter()

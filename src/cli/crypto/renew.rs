@@ -215,9 +215,12 @@ fn replace_cas(
     selection: CaReplacementSelection<'_>,
 ) -> anyhow::Result<()> {
     let replaced_cas = project_args.run_and_report(|problems| {
+        let project = &project_args.project();
+        let ask = |list: &_, count| crate::cli::identity::confirm_recipients(project, list, count);
         commands::replace_cas(
-            &project_args.project(),
+            project,
             selection,
+            fabkube_crypto::Consent::Ask(&ask),
             problems,
             &TerminalProgress::new(),
         )

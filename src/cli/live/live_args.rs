@@ -9,7 +9,7 @@ use fabkube_deploy::controller::{Caller, NetworkClient, NodeFailure};
 use fabkube_desired::{Desired, ProjectFacts};
 use fabkube_diagnostics::{Severity, Stop, advice, command};
 use fabkube_kubernetes::Cluster;
-use fabkube_network::{CreatedBy, Network};
+use fabkube_network::{CreatedBy, Network, User};
 use fabkube_pipeline::commands::{self, CallerOptions};
 use fabkube_project::lock::Lock;
 use fabric_client::Error;
@@ -32,8 +32,17 @@ pub(super) struct CallerArgs {
 
 /// Reads the project. Its warnings are left to `check`: they would bury the command's result.
 pub(super) fn load_network(project_args: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet>)> {
-    project_args
-        .run_without_warnings(|problems| commands::load_wallets(&project_args.project(), problems))
+    load_network_for(project_args, &|_| false)
+}
+
+/// The same, for a command in which these users sign.
+pub(super) fn load_network_for(
+    project_args: &ProjectArgs,
+    signs: &dyn Fn(&User) -> bool,
+) -> anyhow::Result<(Network, Vec<Wallet>)> {
+    project_args.run_without_warnings(|problems| {
+        commands::load_wallets(&project_args.project(), signs, problems)
+    })
 }
 
 /// The desired network, with the genesis blocks that tell it from another one in the cluster.
@@ -182,7 +191,7 @@ impl CallerArgs {
         chaincode: Option<&str>,
         command: impl AsyncFnOnce(Caller) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        let (network, wallets) = load_network(project_args)?;
+        let (network, wallets) = self.load_network(project_args)?;
         let caller_options = CallerOptions {
             chaincode,
             ..self.caller_options()
@@ -208,7 +217,7 @@ impl CallerArgs {
             return self.run_on_channel(project_args, async |caller| command(vec![caller]).await);
         }
 
-        let (network, wallets) = load_network(project_args)?;
+        let (network, wallets) = self.load_network(project_args)?;
         let mut selected_callers = Vec::new();
         for channel in &network.channels {
             let caller_options = CallerOptions {
@@ -238,6 +247,13 @@ impl CallerArgs {
                 callers.retain(Caller::has_peers);
             }
             command(callers).await
+        })
+    }
+
+    fn load_network(&self, project_args: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet>)> {
+        load_network_for(project_args, &|user| match &self.user {
+            Some(name) => user.has_name(name),
+            None => user.is_default_admin,
         })
     }
 

@@ -23,7 +23,7 @@ use fabkube_project::watch::InputWatcher;
 use fabkube_reconcile::history::HistoryEntry;
 use fabkube_reconcile::status::Status;
 use fabkube_render::graph::Graph;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::rc::Rc;
 use std::time::Duration;
 use tokio::sync::OnceCell;
@@ -64,7 +64,8 @@ impl Args {
         let project = project_args.project();
         let mut input_watcher = InputWatcher::with_templates(project.templates_dir());
         input_watcher.record_baseline(&project);
-        let (network, wallets) = live_args::load_network(project_args)?;
+        let (network, wallets) =
+            live_args::load_network_for(project_args, &|user| user.is_default_admin)?;
 
         self.cluster_args
             .access(&network)
@@ -90,7 +91,7 @@ impl Args {
                     }
 
                     input_watcher.record_baseline(&project_args.project());
-                    match live_args::load_network(project_args) {
+                    match live_args::load_network_for(project_args, &|user| user.is_default_admin) {
                         Ok((network, wallets)) => {
                             session =
                                 Self::open_session(project_args, &network, wallets, &cluster)?;
@@ -266,7 +267,7 @@ fn open_web_browser(server: &Server) -> Option<tempfile::TempDir> {
         "windows" => "explorer",
         _ => "xdg-open",
     };
-    Command::new(program)
+    fabkube_fs::process::command(program)
         .arg(file.as_os_str())
         .stdin(Stdio::null())
         .stdout(Stdio::null())

@@ -171,7 +171,7 @@ impl Args {
 
 /// Adds the problems of genesis blocks that need action to `problems`. Returns the other notes
 /// about the user's edits, which are only true once the build is saved.
-pub(super) fn report_block_warnings(build: &Build, problems: &mut Problems) -> Vec<Problem> {
+pub(crate) fn report_block_warnings(build: &Build, problems: &mut Problems) -> Vec<Problem> {
     let block_problems = build.block_problems();
     // The note about removals asks for `apply`, which the Job or one of these problems also does.
     if block_problems.is_empty() {
@@ -185,7 +185,7 @@ pub(super) fn report_block_warnings(build: &Build, problems: &mut Problems) -> V
 }
 
 /// Whether a problem is printed even by a render that changes nothing. `check` prints all problems.
-fn needs_action(problem: &Problem) -> bool {
+pub(crate) fn needs_action(problem: &Problem) -> bool {
     problem.severity != Severity::Note || problem.code.is_shown(Shown::ByEveryRender)
 }
 

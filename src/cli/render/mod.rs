@@ -2,6 +2,8 @@
 
 mod messages;
 
+pub(super) use messages::{needs_action, report_block_warnings};
+
 use super::progress::TerminalProgress;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;

@@ -181,6 +181,7 @@ impl Network {
         let files = fabkube_project::Project::in_dir(project.path());
         let (_, wallets) = fabkube_pipeline::commands::load_wallets(
             &files,
+            &|_| false,
             &mut fabkube_diagnostics::Problems::new(),
         )
         .unwrap();

@@ -1,7 +1,7 @@
 //! Sealed keys and the key for backups, also after a stranger's pull request.
 
 use super::certificates::run_unprivileged;
-use crate::support::{Project, Ran, read, root};
+use crate::support::{Project, Ran, read, root, words};
 use fabkube_diagnostics::{Code, Problems};
 use fabkube_fs::UserPath;
 use fabkube_project::store::Store;
@@ -14,12 +14,12 @@ use std::process::Command;
 const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";
 const USER_KEY: &str = "users/User1@org1.example.com/msp/keystore/priv_sk";
 
-fn fixture(name: &str) -> String {
+pub fn fixture(name: &str) -> String {
     let path = root().join("tests/fixtures/age").join(name);
     path.display().to_string()
 }
 
-fn public(name: &str) -> String {
+pub fn public(name: &str) -> String {
     read(Path::new(&fixture(&format!("{name}.pub"))))
 }
 
@@ -28,8 +28,15 @@ fn seal(project: &Project) -> Ran {
     project.run(&["crypto", "seal", "--to", &owner, &ssh, "--deployer", &ci])
 }
 
-fn unseal(project: &Project, identity: &str) -> Ran {
+pub fn unseal(project: &Project, identity: &str) -> Ran {
     project.run(&["crypto", "unseal", "-i", &fixture(identity)])
+}
+
+/// Runs fabkube with a key, or its path, in `FABKUBE_IDENTITY`.
+pub fn run_as(project: &Project, identity: &str, line: &str) -> Ran {
+    let mut command = project.command();
+    command.env("FABKUBE_IDENTITY", identity).args(words(line));
+    Ran::new(command.output().unwrap())
 }
 
 fn sealed() -> Project {
@@ -39,14 +46,14 @@ fn sealed() -> Project {
 }
 
 /// The files that git would have.
-fn committed(project: &Project) -> BTreeMap<PathBuf, Vec<u8>> {
+pub fn committed(project: &Project) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut files = project.tree("");
     files.retain(|_, bytes| !fabkube_fs::key_detection::contains_private_key(bytes));
     files
 }
 
 /// Gives a project the committed files of another one. Its own private keys stay.
-fn pull(project: &Project, from: &Project) {
+pub fn pull(project: &Project, from: &Project) {
     for path in committed(project).keys() {
         project.remove(path.to_str().unwrap());
     }
@@ -57,14 +64,14 @@ fn pull(project: &Project, from: &Project) {
     }
 }
 
-fn clone(project: &Project) -> Project {
+pub fn clone(project: &Project) -> Project {
     let clone = Project::empty();
     pull(&clone, project);
     clone
 }
 
 /// The sealed file of the key at this path.
-fn sealed_file(project: &Project, key: &str) -> String {
+pub fn sealed_file(project: &Project, key: &str) -> String {
     let prefix = key.replacen("crypto-config/", "crypto-config/sealed/", 1);
     project
         .tree("")

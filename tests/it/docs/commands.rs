@@ -27,6 +27,7 @@ macro_rules! pages {
 
 pages! {
     offline_commands_work {
+        access "docs/guides/access.md"
         backup "docs/guides/backup.md"
         certificates "docs/guides/certificates.md"
         chaincode "docs/guides/chaincode.md"

@@ -1,5 +1,6 @@
 //! Committed manifests and the workflow of docs/getting-started/ci.md, with real git.
 
+use crate::crypto::seal::run_as;
 use crate::support::{Project, Ran, program, read, root, write_program};
 use std::process::Command;
 
@@ -209,10 +210,12 @@ fn the_workflow_checks_and_unseals_two_environments_with_git() {
         assert_contains!(run_job(&deployer, name).stderr, "no cluster is configured");
         assert_eq!(deployer.join(".login").exists(), name == "prod");
         let render = format!("render -e {name} --frozen");
-        assert_eq!(deployer.stdout(&render), project.stdout(&render));
-        let keys = run(&deployer, "find . -name priv_sk").ok().stdout;
-        assert_contains!(keys, "keystore/priv_sk");
-        assert_lacks!(keys, "ca/priv_sk");
+        let identity = age_key("ci.txt");
+        assert_eq!(
+            run_as(&deployer, &identity, &render).ok().stdout,
+            project.stdout(&render)
+        );
+        assert_eq!(run(&deployer, "find . -name priv_sk").ok().stdout, "");
     }
 
     project.append("environments/prod/values.yaml", "commonLabels: {team: a}\n");

@@ -98,8 +98,15 @@ const ROWS: &[Row] = &[
     },
 ];
 
+#[derive(Clone, Copy)]
+enum Files {
+    Deployed,
+    Edited,
+}
+
 impl Row {
-    fn write(&self, project: &Project, original: &Project, is_deployed: bool) {
+    fn write(&self, project: &Project, original: &Project, files: Files) {
+        let is_deployed = matches!(files, Files::Deployed);
         let values = self.values[usize::from(!is_deployed)];
         project.write("values.yaml", &format!("addressing: domain\n{values}\n"));
         for file in ["crypto-config.yaml", "configtx.yaml"] {
@@ -123,8 +130,8 @@ impl Row {
     fn deployed(&self, original: &Project) -> Project {
         let project = Project::copy_of(original.path());
         git(&project, "init -qb main").ok();
-        for is_deployed in [false, true] {
-            self.write(&project, original, is_deployed);
+        for files in [Files::Edited, Files::Deployed] {
+            self.write(&project, original, files);
             project.ok(&format!("{} --allow {}", self.render(), self.code));
             commit(&project);
         }
@@ -171,7 +178,7 @@ impl Row {
         };
 
         git(&project, "switch -qc edit").ok();
-        self.write(&project, original, false);
+        self.write(&project, original, Files::Edited);
         expect("after the edit", &project, self.render(), after_edit);
         expect("after a render", &project, self.render(), after_render);
         commit(&project);

@@ -300,7 +300,7 @@ impl Project {
         let mut command = Command::new(program());
         command.current_dir(self.path()).envs(self.clock());
         // The tests play a user at a computer, even if they run in CI.
-        command.env("CI", "false");
+        command.env("CI", "false").env_remove("FABKUBE_IDENTITY");
         command
     }
 

@@ -200,6 +200,13 @@ pub fn is_archive_dir(name: &str) -> bool {
         .is_some_and(|rest| rest.starts_with('-'))
 }
 
+/// Whether a path is in a folder `renewed-…`.
+pub(crate) fn is_archived(path: &Path) -> bool {
+    path.iter()
+        .filter_map(|name| name.to_str())
+        .any(is_archive_dir)
+}
+
 /// Whether a folder with this name can have keys, although a clone works without it.
 pub(crate) fn is_key_folder(name: &str) -> bool {
     let is_dated =

@@ -17,14 +17,6 @@ use std::collections::BTreeSet;
 /// The length of the serial numbers of fabkube and cryptogen, in bytes.
 const GENERATED_SERIAL_LEN: usize = 16;
 
-/// Whether a CA looks like those of fabkube and cryptogen. Other roots rarely have extended key
-/// usages.
-pub(crate) fn is_generated_ca(org: &Org, ca: &Certificate) -> bool {
-    ca.subject == ca.issuer
-        && ca.extended_usage.is_some()
-        && ca.subject_text.contains(&format!("O={}", org.domain))
-}
-
 /// Whether the lock file records the keys of all nodes and users of an org with these two CAs. This
 /// depends on no private key, so that all clones write the same lock file.
 pub(crate) fn should_record_holders(
@@ -32,7 +24,10 @@ pub(crate) fn should_record_holders(
     authorities: [&Certificate; 2],
     org_lock: &OrgLock,
 ) -> bool {
-    !org_lock.holders.is_empty() || !authorities.iter().all(|ca| is_generated_ca(org, ca))
+    !org_lock.holders.is_empty()
+        || !authorities
+            .iter()
+            .all(|ca| ca.looks_generated_for(&org.domain))
 }
 
 /// Records the present certificates of a node or a user.
@@ -152,7 +147,7 @@ impl CertificateOrder<'_> {
 /// generated the CA. Empty for a company's CA, whose key usually stays where it is.
 pub(crate) fn key_recovery_help(org: &Org, stored_org: &StoredOrg, usage: Usage) -> Advice {
     let ca = stored_org.ca_pair(usage).certificate();
-    if ca.is_some_and(|ca| !is_generated_ca(org, ca)) {
+    if ca.is_some_and(|ca| !ca.looks_generated_for(&org.domain)) {
         return Advice::default();
     }
     advice!(

@@ -3,14 +3,19 @@
 use super::check::{OrgCheck, lock_file, merge_missing_key_problems};
 use super::expiry::report_expiry;
 use super::generate::{self, GenerationOutcome};
+use super::layout;
 use super::material::{Material, assemble};
 use super::missing::MissingMaterial;
 use super::reader::{self, StoredOrg};
-use super::request::KeyRequest;
+use super::request::{KeyRequest, KeyRequirement};
 use super::sealed::backup_key::with_backup_proofs_updated;
+use super::sealed::{can_unseal, is_admin_key, is_ca_key, unseal_in_memory};
+use crate::x509::profile::{Member, Usage};
 use fabkube_diagnostics::{Problems, Progress, Stop};
 use fabkube_network::Network;
 use rayon::prelude::*;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 /// Checks the existing material, and adds what is missing to the store. Adds nothing if
 /// `problems` has an error.
@@ -20,7 +25,22 @@ pub fn provision(
     problems: &mut Problems,
 ) -> Result<Material, Stop> {
     let KeyRequest { network, store, .. } = *request;
-    let stored_orgs = reader::read_orgs(network, store, problems)?;
+    if request.private_keys == KeyRequirement::Required {
+        unseal_keys_of_secrets(request)?;
+    }
+    let mut read_problems = Problems::new();
+    let read_result = reader::read_orgs(network, store, &mut read_problems);
+    if let Ok(stored_orgs) = &read_result
+        && !request.is_frozen
+        && can_unseal(store)
+        && !find_missing_material(network, stored_orgs).iter().all(MissingMaterial::is_empty)
+        // New certificates need the CAs, and new administrators must confirm the key for backups.
+        && unseal_in_memory(store, &|path| is_ca_key(path) || is_admin_key(path))?
+    {
+        return provision(request, progress, problems);
+    }
+    problems.append(read_problems);
+    let stored_orgs = read_result?;
     let unusable_orgs = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
     let missing_by_org = find_missing_material(network, &stored_orgs);
 
@@ -65,6 +85,35 @@ pub fn provision(
         ));
     }
     assemble::build_material(request, stored_orgs, generated_dirs)
+}
+
+/// Unseals in memory, if the store lacks a key that the network's Secrets contain.
+fn unseal_keys_of_secrets(request: &KeyRequest<'_>) -> Result<(), Stop> {
+    let KeyRequest { network, store, .. } = *request;
+    if !can_unseal(store) {
+        return Ok(());
+    }
+    let mut dirs = BTreeSet::new();
+    if network.scheduled_backup_agent().is_some() {
+        dirs.insert(PathBuf::from(layout::BACKUP_KEY));
+    }
+    for org in &network.orgs {
+        let members = Member::all(org).filter(|member| member.has_kubernetes_secret());
+        dirs.extend(members.map(|member| layout::member_dir(org, member)));
+        if org.fabric_ca.is_some() {
+            dirs.extend(Usage::BOTH.map(|usage| layout::ca_dir(org, usage)));
+        }
+    }
+    // While a CA is being replaced, Secrets can have the old keys.
+    let is_replacing_ca = !request.lock.ca_rotations.is_empty();
+    let is_needed = |path: &Path| {
+        if layout::is_archived(path) {
+            is_replacing_ca
+        } else {
+            path.ancestors().any(|dir| dirs.contains(dir))
+        }
+    };
+    unseal_in_memory(store, &is_needed).map(drop)
 }
 
 fn find_missing_material(network: &Network, stored_orgs: &[StoredOrg]) -> Vec<MissingMaterial> {

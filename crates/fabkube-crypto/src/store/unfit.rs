@@ -9,7 +9,6 @@ use super::expiry::expiry_code;
 use super::inventory::org_entries;
 use super::layout;
 use super::missing::MissingMaterial;
-use super::own_ca::is_generated_ca;
 use super::reader::{self, StoredMember, StoredOrg};
 use super::request::KeyRequest;
 use super::sealed::backup_key::backup_key;
@@ -85,7 +84,8 @@ fn hide_unusable_keys_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), 
         .iter()
         .all(|&usage| stored_org.ca_pair(usage).key().is_some());
     // fabkube can only replace generated CAs, so the user must fix any errors in a corporate CA.
-    let can_replace_cas = ca_certificates(&stored_org).all(|(_, ca)| is_generated_ca(org, ca));
+    let can_replace_cas =
+        ca_certificates(&stored_org).all(|(_, ca)| ca.looks_generated_for(&org.domain));
     if can_replace_cas
         && ca_certificates(&stored_org).any(|(usage, ca)| ca_differs_from_config(org, usage, ca))
     {

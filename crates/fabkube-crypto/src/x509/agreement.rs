@@ -10,7 +10,6 @@ use fabric_proto::pem;
 use fastrand::Rng;
 use rayon::prelude::*;
 use std::net::IpAddr;
-use std::process::Command;
 
 const INPUTS: usize = 120_000;
 
@@ -204,7 +203,7 @@ fn every_accepted_input_reads_the_same_with_go() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("inputs");
     write(&file, lines.as_bytes()).unwrap();
-    let mut go = Command::new("go");
+    let mut go = fabkube_fs::process::command("go");
     go.current_dir(repository().join("tests/x509"));
     let output = go.args(["run", "main.go"]).arg(file).output().unwrap();
     assert!(

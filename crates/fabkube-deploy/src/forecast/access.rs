@@ -1,7 +1,8 @@
 //! Finds who gains or loses access with a change. A user's certificate is in no manifest.
 
 use super::Side;
-use fabkube_crypto::{Certificate, Revocations};
+use fabkube_crypto::{Access, Certificate, RecipientList, Revocations, SealedFile, sealed_files};
+use fabkube_diagnostics::Stop;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,9 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct AccessChange {
     pub change: AccessEdit,
-    /// What the holder may do, such as `admin`, or `client, role=treasurer`.
+    /// What the holder may do, such as `admin`, or `client, role=treasurer`. Empty for a key.
     pub role: String,
-    /// The holder's common name, or else the serial number of a certificate.
+    /// The holder's common name or the serial number of its certificate, a recipient's name and
+    /// key, or the path of a key.
     pub name: String,
 }
 
@@ -24,6 +26,11 @@ pub enum AccessEdit {
     RevokedIdentity,
     /// A revocation list no longer has a certificate whose CA is still trusted.
     RestoredIdentity,
+    NewRecipient,
+    RemovedRecipient,
+    /// The sealed file of a key has changed, although the list of recipients has not.
+    ResealedKey,
+    DeletedSealedKey,
 }
 
 /// The role and the signing certificate of each node and user, by common name.
@@ -56,7 +63,80 @@ fn identities(side: &Side) -> BTreeMap<&str, (String, &Certificate)> {
 }
 
 /// The changes from `base`, which is `None` for a new network, to `head`.
-pub(super) fn changes(base: Option<&Side>, head: &Side) -> BTreeSet<AccessChange> {
+pub(super) fn changes(base: Option<&Side>, head: &Side) -> Result<BTreeSet<AccessChange>, Stop> {
+    let mut changes = identity_changes(base, head);
+    changes.extend(sealing_changes(base, head)?);
+    Ok(changes)
+}
+
+/// The changes of who can unseal the keys.
+fn sealing_changes(base: Option<&Side>, head: &Side) -> Result<Vec<AccessChange>, Stop> {
+    let [old, new] =
+        [base, Some(head)].map(|side| side.map(|side| &side.build.generated.stores.keys));
+    // BASE may have the damaged list that this change mends.
+    let old_list = old
+        .and_then(|store| RecipientList::read(store).ok().flatten())
+        .unwrap_or_default();
+    let new_list = new
+        .map(RecipientList::read)
+        .transpose()?
+        .flatten()
+        .unwrap_or_default();
+    let mut changes = Vec::new();
+    for (change, list, other) in [
+        (AccessEdit::NewRecipient, &new_list, &old_list),
+        (AccessEdit::RemovedRecipient, &old_list, &new_list),
+    ] {
+        for entry in list.entries() {
+            if entry.access != Access::Removed && other.get(&entry.key) != Some(entry) {
+                changes.push(AccessChange {
+                    change,
+                    role: entry.access.as_str().to_owned(),
+                    name: format!("{} ({})", entry.name, entry.key),
+                });
+            }
+        }
+    }
+
+    let has_other_recipients = !changes.is_empty();
+    let mut add = |change, file: &SealedFile| {
+        changes.push(AccessChange {
+            change,
+            role: String::new(),
+            name: fabkube_fs::to_slash_path(&file.key_path),
+        });
+    };
+    let old_files = old.map(sealed_files).transpose()?.unwrap_or_default();
+    let new_files = new.map(sealed_files).transpose()?.unwrap_or_default();
+    let new_ids: BTreeSet<_> = new_files.iter().map(|file| &file.key_id).collect();
+    for file in old_files
+        .iter()
+        .filter(|file| !new_ids.contains(&file.key_id))
+    {
+        add(AccessEdit::DeletedSealedKey, file);
+    }
+    let old_audiences: BTreeSet<_> = old_files.iter().map(|file| &file.audience).collect();
+    let old_contents: BTreeMap<_, _> = old_files
+        .iter()
+        .map(|file| {
+            (
+                (&file.key_path, &file.key_id, &file.environment),
+                &file.content,
+            )
+        })
+        .collect();
+    for file in &new_files {
+        let old_content = old_contents.get(&(&file.key_path, &file.key_id, &file.environment));
+        let is_resealed = !old_audiences.contains(&file.audience)
+            || old_content.is_some_and(|old| **old != file.content);
+        if is_resealed && !has_other_recipients {
+            add(AccessEdit::ResealedKey, file);
+        }
+    }
+    Ok(changes)
+}
+
+fn identity_changes(base: Option<&Side>, head: &Side) -> BTreeSet<AccessChange> {
     let old = base.map(identities).unwrap_or_default();
     let new = identities(head);
     let mut changes = BTreeSet::new();

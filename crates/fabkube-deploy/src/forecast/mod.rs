@@ -148,6 +148,7 @@ struct Change {
     base: Option<Side>,
     head: Side,
     differences: Differences,
+    access: BTreeSet<AccessChange>,
     /// The genesis blocks of BASE that the files have replaced, and that `apply` takes back.
     running_blocks: Vec<KeptBlock>,
     /// The problem of an edit that a running network cannot get, even if the user has allowed it.
@@ -249,6 +250,17 @@ impl Change {
             problems.stop_on_errors()?;
         }
 
+        // After a merge of two lists, the one in the file would hide who can unseal.
+        if let Err(Stop::Refused(problem)) =
+            fabkube_crypto::check_list_fits_files(&build.generated.stores.keys)
+        {
+            problems.push(Problem {
+                code: Code::RecipientsDiffer,
+                severity: Severity::Warning,
+                ..*problem
+            });
+        }
+
         // Neither the Job nor `apply` can deploy a chaincode without its package.
         build.bundle(&public_wallets(&build), problems)?;
         let deployed = base.as_ref().map(|base| &base.build);
@@ -269,6 +281,7 @@ impl Change {
         }
         Ok(Self {
             differences: Differences::new(base.as_ref(), &head),
+            access: access::changes(base.as_ref(), &head)?,
             base,
             head,
             running_blocks,
@@ -308,7 +321,7 @@ impl Change {
         }
 
         let steps = self.deciding_steps(&plan, &observed);
-        let access = access::changes(self.base.as_ref(), &self.head);
+        let access = self.access.clone();
         let mut renewal = Renewal::find(self, &steps);
         renewal.changes_nothing_else &= access.is_empty();
         let observed_objects = observed.inventory.objects.keys().cloned().collect();

@@ -6,17 +6,27 @@ use fabkube_crypto::{Credentials, Wallet};
 use fabkube_desired::org_joins_channel;
 use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
-use fabkube_network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind};
+use fabkube_network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind, User};
 use fabkube_project::Project;
 use std::sync::Arc;
 
 /// Reads the network of a project and the wallets of its orgs, which are in the order of the orgs.
+/// Unseals if a user whom `signs` accepts lacks a key.
 pub fn load_wallets(
     project: &Project,
+    signs: &dyn Fn(&User) -> bool,
     problems: &mut Problems,
 ) -> Result<(Network, Vec<Wallet>), Stop> {
     let network = load_network(project, problems)?;
     let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
+    let mut dirs = Vec::new();
+    for org in &network.orgs {
+        for user in org.users.iter().filter(|user| signs(user)) {
+            let dir = fabkube_crypto::user_dir(org, user);
+            dirs.extend(["msp", "tls"].map(|name| dir.join(name)));
+        }
+    }
+    fabkube_crypto::unseal_in_memory(&store, &|path| dirs.iter().any(|dir| path.starts_with(dir)))?;
     let lock = lock_file::load(project, problems)?;
     let wallets = fabkube_crypto::read_wallets(
         &fabkube_crypto::KeyRequest::new(&network, &store, &lock),

@@ -1,13 +1,17 @@
 //! Lists, checks, renews and revokes the certificates of a network, and seals their keys.
 
+use super::key_change::{KeyChange, with_locked_store};
 use crate::save::lock_file;
 use crate::{BuildOptions, Saved, generate, load, past};
-use fabkube_crypto::{BackupKey, KeyRequirement};
+use fabkube_crypto::{
+    BackupKey, Consent, KeyRequirement, is_admin_key, is_ca_key, unseal_in_memory, unseal_to_disk,
+};
 use fabkube_diagnostics::{NoProgress, Problems, Progress, Stop};
 use fabkube_network::{Network, Org, Stage};
-use fabkube_project::Project;
 use fabkube_project::lock::Lock;
 use fabkube_project::store::Store;
+use fabkube_project::{Project, clock};
+use std::path::Path;
 
 /// The administrators who can sign on this machine, and the orgs that the project knows.
 pub struct Signers {
@@ -22,6 +26,7 @@ pub fn load_administrators(project: &Project, problems: &mut Problems) -> Result
     let network = load::network_for(project, Stage::Keys, problems)?;
     let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
     let lock = lock_file::load(project, problems)?;
+    unseal_in_memory(&store, &is_admin_key)?;
     fabkube_crypto::warn_of_committable_keys(&store, problems);
     let request = fabkube_crypto::KeyRequest::new(&network, &store, &lock);
     Ok(Signers {
@@ -103,9 +108,39 @@ pub fn renew(
         .as_ref()
         .map(fabkube_crypto::multi_signer_rules)
         .unwrap_or_default();
-    change_project_keys(project, problems, progress, |request, problems| {
-        fabkube_crypto::renew(request, selection, &rules, problems, progress)
-    })
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let change = KeyChange::new(project, &network, progress);
+    change.run(
+        problems,
+        |store| unseal_for_renewal(&network, store, selection),
+        |request, problems| fabkube_crypto::renew(request, selection, &rules, problems, progress),
+    )
+}
+
+fn unseal_for_renewal(
+    network: &Network,
+    store: &Store,
+    selection: &fabkube_crypto::RenewalSelection<'_>,
+) -> Result<(), Stop> {
+    if !selection.ca_names.is_empty() {
+        return unseal_to_disk(network, store, &is_ca_key);
+    }
+    if let Some(by_date) = selection.by_date {
+        let entries = fabkube_crypto::list_certificates(network, store, &mut Problems::new())?;
+        let mut certificates = entries
+            .iter()
+            .filter(|entry| !entry.is_revoked)
+            .flat_map(|entry| &entry.certificate);
+        let is_any_due = certificates.any(|one| by_date.includes(one.lifetime(), clock::now()));
+        let selects_more = selection.adds_missing_sans
+            || selection.adds_missing_roles
+            || !selection.member_names.is_empty()
+            || !selection.org_names.is_empty();
+        if !is_any_due && !selects_more {
+            return Ok(());
+        }
+    }
+    unseal_in_memory(store, &is_ca_key).map(drop)
 }
 
 /// The network with its channels and chaincodes; `None` if the project has no configtx.yaml. Their
@@ -131,39 +166,57 @@ pub fn replace_keys(
     progress: &dyn Progress,
 ) -> Result<Vec<fabkube_crypto::ReplacedKeys>, Stop> {
     let save_lock = |lock: &Lock| lock.save(&project.lock_file());
-    change_keys_and_pin_blocks(project, problems, progress, |request, problems| {
-        new_keys.replace(request, problems, save_lock)
-    })
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let unseal = |store: &Store| unseal_to_disk(&network, store, &|_| true);
+    KeyChange::new(project, &network, progress).run_and_pin(
+        problems,
+        unseal,
+        |request, problems| new_keys.replace(request, problems, save_lock),
+    )
 }
 
-/// Replaces CAs and all keys that they have certified, and updates the lock file.
+/// Replaces CAs and all keys that they have certified, and updates the lock file. No later run can
+/// seal the new CAs for the project's list, so this one asks for `consent`.
 pub fn replace_cas(
     project: &Project,
     new_cas: fabkube_crypto::CaReplacementSelection<'_>,
+    consent: Consent<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<fabkube_crypto::ReplacedCa>, Stop> {
     let save_lock = |lock: &Lock| lock.save(&project.lock_file());
-    change_keys_and_pin_blocks(project, problems, progress, |request, problems| {
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let unseal = |store: &Store| unseal_to_disk(&network, store, &|_| true);
+    let change = KeyChange {
+        consent,
+        ..KeyChange::new(project, &network, progress)
+    };
+    change.run_and_pin(problems, unseal, |request, problems| {
         new_cas.replace(request, problems, save_lock)
     })
 }
 
-/// Seals all private keys. A project without a key for backups gets one first, so that later
+/// Runs a command that seals. A project without a key for backups gets one first, so that later
 /// backups need no further commit.
-pub fn seal(
+pub fn seal<T>(
     project: &Project,
-    audience: fabkube_crypto::Audience<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<fabkube_crypto::SealCounts, Stop> {
-    change_keys_and_pin_blocks(project, problems, progress, |request, _| {
-        let fabkube_crypto::KeyRequest { network, store, .. } = *request;
-        if fabkube_crypto::backup_key(network, store)?.is_none() {
-            fabkube_crypto::generate_backup_key(network, store)?;
+    seal_keys: impl FnOnce(&Store) -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    let network = load::network_for(project, Stage::Keys, problems)?;
+    let unseal = |store: &Store| unseal_in_memory(store, &is_key_for_backups).map(drop);
+    KeyChange::new(project, &network, progress).run_and_pin(problems, unseal, |request, _| {
+        if fabkube_crypto::backup_key(&network, request.store)?.is_none() {
+            fabkube_crypto::generate_backup_key(&network, request.store)?;
         }
-        fabkube_crypto::seal(store, audience)
+        seal_keys(request.store)
     })
+}
+
+/// Whether a key is the one for backups, or confirms it.
+fn is_key_for_backups(path: &Path) -> bool {
+    path == Path::new("backup.key") || is_admin_key(path)
 }
 
 /// Restores the missing private keys that `identities` can open from their sealed copies. Checks
@@ -190,6 +243,7 @@ pub fn unseal(
 /// missing, or if the administrators' keys do not confirm it.
 pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupKey>, Stop> {
     let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
+    unseal_in_memory(&store, &is_key_for_backups)?;
     fabkube_crypto::backup_key(network, &store)
 }
 
@@ -199,7 +253,8 @@ pub fn generate_backup_key(
     network: &Network,
     problems: &mut Problems,
 ) -> Result<BackupKey, Stop> {
-    change_network_keys(project, network, problems, &NoProgress, |request, _| {
+    let unseal = |store: &Store| unseal_in_memory(store, &is_key_for_backups).map(drop);
+    KeyChange::new(project, network, &NoProgress).run(problems, unseal, |request, _| {
         match fabkube_crypto::backup_key(request.network, request.store)? {
             Some(existing_key) => Ok(existing_key),
             None => fabkube_crypto::generate_backup_key(request.network, request.store),
@@ -216,6 +271,7 @@ pub fn trust_backup_key(
 ) -> Result<(), Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
     with_locked_store(project, &network, problems, &NoProgress, |request, _| {
+        unseal_in_memory(request.store, &is_admin_key)?;
         fabkube_crypto::trust_backup_key(request.network, request.store, key)
     })
 }
@@ -227,88 +283,11 @@ pub fn revoke(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<fabkube_crypto::Revoked>, Stop> {
-    change_keys_and_pin_blocks(project, problems, progress, |request, problems| {
-        fabkube_crypto::revoke(request, selection, problems)
-    })
-}
-
-/// Runs a change that only the keys of a running network need, and so pins the genesis blocks.
-fn change_keys_and_pin_blocks<T>(
-    project: &Project,
-    problems: &mut Problems,
-    progress: &dyn Progress,
-    change: impl FnOnce(&fabkube_crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
-) -> Result<T, Stop> {
-    let outcome = change_project_keys(project, problems, progress, change)?;
-    lock_file::pin_blocks(project, problems)?;
-    Ok(outcome)
-}
-
-/// Resolves the project's network, and runs a change of its keys with [`change_network_keys`].
-/// Then records the users' certificates, so that a later revocation finds all of them.
-fn change_project_keys<T>(
-    project: &Project,
-    problems: &mut Problems,
-    progress: &dyn Progress,
-    change: impl FnOnce(&fabkube_crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
-) -> Result<T, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
-    change_network_keys(
-        project,
-        &network,
+    let unseal = |store: &Store| unseal_in_memory(store, &is_ca_key).map(drop);
+    KeyChange::new(project, &network, progress).run_and_pin(
         problems,
-        progress,
-        |request, problems| {
-            let outcome = change(request, problems)?;
-            let old_lock = lock_file::load(project, &mut Problems::new())?;
-            let mut lock = old_lock.clone();
-            fabkube_crypto::record_stored_users(request.network, request.store, &mut lock)?;
-            if lock != old_lock {
-                lock.save(&project.lock_file())?;
-            }
-            Ok(outcome)
-        },
+        unseal,
+        |request, problems| fabkube_crypto::revoke(request, selection, problems),
     )
-}
-
-/// Runs a change that can add private keys, while other runs wait. Keeps the key for backups
-/// trusted, and warns about unsealed keys.
-fn change_network_keys<T>(
-    project: &Project,
-    network: &Network,
-    problems: &mut Problems,
-    progress: &dyn Progress,
-    change: impl FnOnce(&fabkube_crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
-) -> Result<T, Stop> {
-    with_locked_store(project, network, problems, progress, |request, problems| {
-        let outcome =
-            fabkube_crypto::with_backup_proofs_updated(request.network, request.store, || {
-                change(request, problems)
-            })?;
-        fabkube_crypto::warn_of_unsealed_keys(request.store, problems)?;
-        Ok(outcome)
-    })
-}
-
-/// Runs a change of the stored keys while other runs wait, and then makes git ignore private keys.
-fn with_locked_store<T>(
-    project: &Project,
-    network: &Network,
-    problems: &mut Problems,
-    progress: &dyn Progress,
-    change: impl FnOnce(&fabkube_crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
-) -> Result<T, Stop> {
-    let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
-    let _store_guard = store.lock_exclusive(progress)?;
-    let project_lock = lock_file::load(project, problems)?;
-    fabkube_fs::named::check_writable(&project.lock_file())?;
-
-    let request = fabkube_crypto::KeyRequest::new(network, &store, &project_lock);
-    let result = change(&request, problems);
-    if result.is_ok() {
-        fabkube_crypto::protect_existing_keys(&store, problems);
-    } else {
-        fabkube_crypto::warn_of_committable_keys(&store, problems);
-    }
-    result
 }

@@ -52,6 +52,14 @@ impl UserOptions<'_> {
             ));
         };
 
+        // Other programs read this user's keys from files.
+        let user_dir = fabkube_crypto::user_dir(org, user);
+        let key_dirs = ["msp", "tls"].map(|name| user_dir.join(name));
+        let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
+        fabkube_crypto::unseal_to_disk(&network, &store, &|path| {
+            key_dirs.iter().any(|dir| path.starts_with(dir))
+        })?;
+
         // Certificates from cryptogen may not be valid for `localhost`.
         let certs_allow_localhost = org.peers().all(|peer| {
             let certificate = &org_certs.nodes[peer.id.index()].tls.certificate;
@@ -70,7 +78,7 @@ impl UserOptions<'_> {
         });
         Ok(LocalUser {
             org: org.id,
-            dir: store_dir.join(fabkube_crypto::user_dir(org, user)),
+            dir: store_dir.join(user_dir),
             peer_tls_host,
             orderer_tls_roots,
             network,

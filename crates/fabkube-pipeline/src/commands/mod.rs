@@ -8,6 +8,7 @@ mod channels;
 mod connect;
 mod flow;
 mod genesis;
+mod key_change;
 mod packages;
 mod parties;
 mod restore;

@@ -13,7 +13,7 @@ pub(crate) mod lock_file;
 
 use crate::{BuildMode, BuildOptions, KeyLifetime};
 use fabkube_channel::{KeptBlock, StoredChannels};
-use fabkube_crypto::{KeyRequirement, NetworkArchive};
+use fabkube_crypto::{Consent, KeyRequirement, NetworkArchive};
 use fabkube_diagnostics::{Code, NoProgress, Place, Problem, Problems, Stop};
 use fabkube_fs::{Dir, DirLock, UserPath};
 use fabkube_network::Network;
@@ -52,6 +52,8 @@ pub struct Additions {
     /// The folders in `crypto-config` with new keys, such as
     /// `peerOrganizations/org1.example.com/ca`.
     pub keys: Vec<String>,
+    /// The number of keys that have got a sealed file.
+    pub sealed_keys: usize,
     /// The files of the new genesis blocks.
     pub blocks: Vec<String>,
     /// The path at which each replaced genesis block is kept, by channel name.
@@ -226,6 +228,14 @@ impl Stores {
         problems.stop_on_errors()
     }
 
+    /// Seals the keys that lack a sealed file, in memory, if the project seals its keys.
+    pub fn seal(&mut self, consent: Consent<'_>) -> Result<(), Stop> {
+        let generated = self.keys.staged_keys();
+        self.additions.sealed_keys +=
+            fabkube_crypto::seal_new_keys(&self.keys, &generated, consent)?;
+        Ok(())
+    }
+
     /// Drops unsaved [`KeyLifetime::LostWithCiJob`] keys, and reports that. If they were saved, a
     /// later step of the CI job would take them for committed ones.
     pub fn discard(self, problems: &mut Problems) {
@@ -251,6 +261,13 @@ impl Stores {
         let has_changed_lock = self.new_lock != self.old_lock;
         if has_changed_lock {
             self.check_lock_file_can_be_replaced()?;
+        }
+        if !self.additions.keys.is_empty() {
+            // A warning below names the keys that stay unsealed.
+            match self.seal(Consent::NotAsked) {
+                Ok(()) | Err(Stop::Refused(_)) => {}
+                Err(stop) => return Err(stop),
+            }
         }
         self.check_no_concurrent_store_changes()?;
         self.prepare_saving(problems)?;

@@ -13,11 +13,11 @@ use fabkube_fs::{
     UserPath,
 };
 use staged::Staged;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Mutex, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::{Duration, Instant};
 use time::Date;
 
@@ -39,6 +39,8 @@ pub struct Store {
     /// The changes since [`Store::begin_staging`]. If it is `None`, each change goes to the disk at
     /// once.
     staged: Option<RwLock<Staged>>,
+    /// The private keys that are unsealed only in memory. They hide the files at their paths.
+    unsealed: OnceLock<BTreeMap<PathBuf, SecretBytes>>,
     needs_scratch_cleanup: AtomicBool,
     /// The files that were read, and have only certificates.
     public_files: Mutex<BTreeSet<OsString>>,
@@ -81,6 +83,7 @@ impl Store {
             dir,
             key_dir: None,
             staged: None,
+            unsealed: OnceLock::new(),
             needs_scratch_cleanup: AtomicBool::new(false),
             public_files: Mutex::default(),
         }
@@ -103,9 +106,30 @@ impl Store {
 
     /// Whether a file or folder exists. Fails like [`Dir::exists`].
     pub fn exists(&self, relative_path: &Path) -> Result<bool, fabkube_fs::Error> {
-        self.staged()
+        match self
+            .staged()
             .and_then(|staged| staged.exists(relative_path))
-            .map_or_else(|| self.dir.exists(relative_path), Ok)
+        {
+            Some(exists) => Ok(exists),
+            None if self.unsealed_below(relative_path).next().is_some() => Ok(true),
+            None => self.dir.exists(relative_path),
+        }
+    }
+
+    /// Lets the store have these private keys, without writing them. Only the first call counts.
+    pub fn hold_in_memory(&self, keys: BTreeMap<PathBuf, SecretBytes>) {
+        self.unsealed.get_or_init(|| keys);
+    }
+
+    pub fn holds_keys_in_memory(&self) -> bool {
+        self.unsealed.get().is_some()
+    }
+
+    /// The paths of the keys of [`Store::hold_in_memory`] at or below a path, relative to it.
+    pub fn unsealed_below<'s>(&'s self, dir: &'s Path) -> impl Iterator<Item = &'s Path> {
+        let keys = self.unsealed.get().into_iter();
+        keys.flat_map(move |keys| keys.range(dir.to_path_buf()..))
+            .map_while(move |(path, _)| path.strip_prefix(dir).ok())
     }
 
     /// The bytes of a file, or `None` if it does not exist.
@@ -150,7 +174,10 @@ impl Store {
         if self.is_treated_as_missing(relative_path) {
             return Ok(None);
         }
-        self.read_secret_from_disk(relative_path)
+        match self.unsealed.get().and_then(|keys| keys.get(relative_path)) {
+            Some(key) => Ok(Some(SecretBytes::copy_of(key.expose()))),
+            None => self.read_secret_from_disk(relative_path),
+        }
     }
 
     fn read_secret_from_disk(
@@ -184,6 +211,14 @@ impl Store {
     /// The names in a folder, sorted; empty if it does not exist. Fails like [`Dir::list`].
     pub fn list(&self, relative_path: &Path) -> Result<Vec<String>, fabkube_fs::Error> {
         let mut names = self.dir.list(relative_path)?;
+        if self.holds_keys_in_memory() {
+            let unsealed = self
+                .unsealed_below(relative_path)
+                .filter_map(|path| path.iter().next());
+            names.extend(unsealed.map(|name| name.to_string_lossy().into_owned()));
+            names.sort();
+            names.dedup();
+        }
         if let Some(staged) = self.staged() {
             staged.update_list(relative_path, &mut names);
         }

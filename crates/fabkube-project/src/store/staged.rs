@@ -147,6 +147,27 @@ impl Store {
             .unwrap_or_default()
     }
 
+    /// The private keys that a commit would write.
+    pub fn staged_keys(&self) -> BTreeSet<PathBuf> {
+        let Some(staged) = self.staged() else {
+            return BTreeSet::new();
+        };
+        staged
+            .files
+            .iter()
+            .filter(|(_, file)| {
+                matches!(
+                    file.as_deref(),
+                    Some(File {
+                        mode: FileMode::Secret,
+                        ..
+                    })
+                )
+            })
+            .map(|(path, _)| path.clone())
+            .collect()
+    }
+
     /// Treats a file or folder on disk as missing, so that others can be added in its place. The
     /// caller must move it away before [`Store::commit`].
     pub fn treat_as_missing(&self, path: &Path) -> Result<(), fabkube_fs::Error> {

@@ -118,7 +118,7 @@ impl Args {
             return std::future::pending().await;
         };
 
-        let mut child = Command::new(program)
+        let mut child = Command::from(fabkube_fs::process::command(program))
             .args(arguments)
             .envs(variables.iter())
             .spawn()

@@ -263,8 +263,20 @@ fn access_lines(forecast: &Forecast) -> Text {
             AccessEdit::RemovedIdentity => ("- removed identity", AnsiColor::Red),
             AccessEdit::RevokedIdentity => ("- revoked identity", AnsiColor::Red),
             AccessEdit::RestoredIdentity => ("+ no longer revoked", AnsiColor::Green),
+            AccessEdit::NewRecipient => ("+ new recipient of the sealed keys", AnsiColor::Green),
+            AccessEdit::RemovedRecipient => {
+                ("- removed recipient of the sealed keys", AnsiColor::Red)
+            }
+            AccessEdit::ResealedKey => (
+                "~ sealed again, possibly for other recipients",
+                AnsiColor::Yellow,
+            ),
+            AccessEdit::DeletedSealedKey => ("- deleted sealed key", AnsiColor::Red),
         };
-        let title = one_line(&format!("{title} ({})", group[0].role));
+        let title = match group[0].role.as_str() {
+            "" => title.to_owned(),
+            role => one_line(&format!("{title} ({role})")),
+        };
         let names = one_line(&list_all(group.iter().map(|change| &change.name)));
         lines
             .paint(color.on_default(), &title)

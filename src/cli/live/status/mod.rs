@@ -106,7 +106,8 @@ impl Args {
         if self.watch {
             input_watcher.record_baseline(&project_args.project());
         }
-        let (network, wallets) = live_args::load_network(project_args)?;
+        let (network, wallets) =
+            live_args::load_network_for(project_args, &|user| user.is_default_admin)?;
         let desired = live_args::desired_network(project_args, &network, &wallets)?;
         let rendered_files =
             if self.wait {
@@ -307,7 +308,8 @@ impl Monitor {
             if input_watcher.changed_file().is_some() {
                 input_watcher.record_baseline(&project_args.project());
                 // If the files have errors, loading prints them, and the last valid network stays.
-                if let Ok((network, wallets)) = live_args::load_network(project_args)
+                if let Ok((network, wallets)) =
+                    live_args::load_network_for(project_args, &|user| user.is_default_admin)
                     && let Ok(desired) =
                         live_args::desired_network(project_args, &network, &wallets)
                 {

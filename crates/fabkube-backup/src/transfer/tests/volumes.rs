@@ -36,7 +36,7 @@ impl Connection for LocalShell {
 }
 
 fn start(text: &str, arguments: &[&str]) -> Child {
-    let mut command = Command::new("sh");
+    let mut command = fabkube_fs::process::command("sh");
     command.args(["-ec", text, "sh"]).args(arguments);
     command.stdin(Stdio::piped()).stdout(Stdio::piped());
     command.spawn().unwrap()

@@ -3,7 +3,7 @@
 pub(crate) mod msp_files;
 
 use super::layout;
-use super::own_ca::{CertificateOrder, KeysToCertify, is_generated_ca};
+use super::own_ca::{CertificateOrder, KeysToCertify};
 use super::reader::{self, PairState, StoredMember, StoredOrg};
 use super::request::{KeyRequest, KeyRequirement};
 use crate::x509::issue::{self, Issuer};
@@ -72,7 +72,9 @@ pub(crate) fn expected_usages(
             // A missing CA is generated first, and a damaged one is reported.
             PairState::WithKey(..) | PairState::Missing | PairState::Broken => true,
             // If fabkube has generated the CA, its key exists somewhere, perhaps sealed.
-            PairState::CertificateOnly(ca_cert) => is_new_member && is_generated_ca(org, ca_cert),
+            PairState::CertificateOnly(ca_cert) => {
+                is_new_member && ca_cert.looks_generated_for(&org.domain)
+            }
         };
         let has_certificate = !stored_member.pair(*usage).lacks_certificate();
         member.needs_certificate(*usage) || has_certificate || can_generate

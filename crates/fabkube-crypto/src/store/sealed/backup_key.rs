@@ -19,6 +19,7 @@ use age::x25519;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Problem, Stop, advice, command};
 use fabkube_fs::SecretBytes;
+use fabkube_fs::conflict::MergeConflict;
 use fabkube_network::{Network, Org};
 use fabkube_project::store::Store;
 use hkdf::Hkdf;
@@ -90,7 +91,7 @@ impl BackupKey {
 
     /// Appends the encrypted form of `plain` to `output`.
     pub fn encrypt(&self, plain: &[u8], output: Vec<u8>) -> io::Result<Vec<u8>> {
-        encryption::encrypt(std::slice::from_ref(&self.recipient), plain, output)
+        encryption::encrypt(std::slice::from_ref(&self.recipient), None, plain, output)
     }
 
     /// A reader for the decrypted content of a file. Fails if the file is damaged or for another
@@ -306,6 +307,10 @@ impl BackupPublicFile {
                 .into());
         }
 
+        self.write(store)
+    }
+
+    fn write(&self, store: &Store) -> Result<(), Stop> {
         let mut text = HEADER.to_owned();
         for (proof, key_digest) in &self.key_digests_by_proof {
             text += &format!("{PROOF_PREFIX}{proof} {key_digest}\n");
@@ -314,6 +319,17 @@ impl BackupPublicFile {
         store.replace(layout::BACKUP_PUBLIC_KEY.as_ref(), text.as_bytes())?;
         Ok(store.sync_to_disk()?)
     }
+}
+
+/// Keeps the proofs of both sides, if a merge has left a conflict in `backup.pub`.
+pub fn resolve_backup_proofs(store: &Store) -> Result<(), Stop> {
+    let text = store.read(layout::BACKUP_PUBLIC_KEY.as_ref())?;
+    if text.is_some_and(|text| MergeConflict::find(&text).is_some())
+        && let Some(public_file) = BackupPublicFile::read(store)?
+    {
+        public_file.write(store)?;
+    }
+    Ok(())
 }
 
 fn backup_key_error(store: &Store, file: &str, message: &str, help: impl Into<Advice>) -> Stop {

@@ -2,11 +2,13 @@
 //! opens everything without fabkube.
 
 use age::armor::{ArmoredReader, ArmoredWriter, Format};
-use age::{DecryptError, Decryptor, Encryptor, ssh, x25519};
+use age::{DecryptError, Decryptor, EncryptError, Encryptor, ssh, x25519};
+use age_core::format::{FileKey, Stanza};
+use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine as _};
 use fabkube_diagnostics::Stop;
 use fabkube_fs::SecretBytes;
 use std::fmt;
-use std::io::{self, Read, Write};
+use std::io::{self, BufRead, BufReader, Read, Write};
 use std::str::FromStr;
 
 /// A public key of age or SSH. It prints without the comment of an SSH key.
@@ -46,29 +48,66 @@ pub(crate) fn non_comment_lines(text: &str) -> impl Iterator<Item = &str> {
         .filter(|line| !line.is_empty() && !line.starts_with('#'))
 }
 
-impl Recipient {
-    /// The keys in a file with one on each line. Fails if it has none, or anything else.
-    pub fn parse_all(text: &str) -> Result<Vec<Self>, &'static str> {
-        let recipients: Vec<_> = non_comment_lines(text)
-            .map(str::parse)
-            .collect::<Result<_, _>>()?;
-        if recipients.is_empty() {
-            return Err("expected a public key, but found none");
-        }
-        Ok(recipients)
+/// The type of the stanza in which a sealed file confirms a list of recipients. age ignores it, but
+/// the MAC of the header covers it, so only somebody who has the content can change it.
+const CONFIRMATION_TAG: &str = "fabkube-recipients";
+
+/// What a sealed file says about its list of recipients. It is only true if the file opens.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Confirmation {
+    /// The SHA-256 of the list, in hex.
+    pub digest: String,
+    /// The list itself, in a file that only owners can open; empty in all others.
+    pub list: String,
+}
+
+impl age::Recipient for Confirmation {
+    #[expect(
+        clippy::disallowed_types,
+        reason = "age dictates the set, which is empty"
+    )]
+    fn wrap_file_key(
+        &self,
+        _: &FileKey,
+    ) -> Result<(Vec<Stanza>, std::collections::HashSet<String>), EncryptError> {
+        let stanza = Stanza {
+            tag: CONFIRMATION_TAG.to_owned(),
+            args: vec![self.digest.clone()],
+            body: self.list.clone().into_bytes(),
+        };
+        Ok((vec![stanza], [].into()))
+    }
+}
+
+impl Confirmation {
+    /// Reads the stanza without decrypting the file; `None` if the file has none.
+    pub(crate) fn of(file: &[u8]) -> Option<Self> {
+        let prefix = format!("-> {CONFIRMATION_TAG} ");
+        let mut header = BufReader::new(ArmoredReader::new(file))
+            .lines()
+            .map_while(Result::ok)
+            .take_while(|line| !line.starts_with("---"));
+        let digest = header.find_map(|line| Some(line.strip_prefix(&prefix)?.to_owned()))?;
+        let body: String = header.take_while(|line| !line.starts_with("->")).collect();
+        let list = String::from_utf8(BASE64_STANDARD_NO_PAD.decode(body).ok()?).ok()?;
+        Some(Self { digest, list })
     }
 }
 
 /// Appends the encrypted form of `plaintext` to `output`.
 pub(crate) fn encrypt<W: Write>(
     recipients: &[Recipient],
+    confirmation: Option<&Confirmation>,
     plaintext: &[u8],
     output: W,
 ) -> io::Result<W> {
-    let age_recipients = recipients.iter().map(|recipient| match recipient {
-        Recipient::Age(key) => key as &dyn age::Recipient,
-        Recipient::Ssh(key) => key.as_ref(),
-    });
+    let age_recipients = recipients
+        .iter()
+        .map(|recipient| match recipient {
+            Recipient::Age(key) => key as &dyn age::Recipient,
+            Recipient::Ssh(key) => key.as_ref(),
+        })
+        .chain(confirmation.map(|stanza| stanza as &dyn age::Recipient));
     let encryptor = Encryptor::with_recipients(age_recipients).map_err(io::Error::other)?;
     let mut writer = encryptor.wrap_output(output)?;
     writer.write_all(plaintext)?;
@@ -77,9 +116,13 @@ pub(crate) fn encrypt<W: Write>(
 
 /// Encrypts `plain` for the recipients as ASCII text, which survives git's conversion of line
 /// endings.
-pub(crate) fn encrypt_as_text(recipients: &[Recipient], plain: &[u8]) -> Result<Vec<u8>, Stop> {
+pub(crate) fn encrypt_as_text(
+    recipients: &[Recipient],
+    confirmation: &Confirmation,
+    plain: &[u8],
+) -> Result<Vec<u8>, Stop> {
     ArmoredWriter::wrap_output(Vec::new(), Format::AsciiArmor)
-        .and_then(|writer| encrypt(recipients, plain, writer)?.finish())
+        .and_then(|writer| encrypt(recipients, Some(confirmation), plain, writer)?.finish())
         .map_err(|error| Stop::Internal(format!("cannot encrypt: {error}")))
 }
 

@@ -1,23 +1,33 @@
 //! Encrypted copies of private keys, which belong in git.
 //!
 //! The key `PATH` is sealed as `sealed/PATH.KEY-RECIPIENTS.age`, where the last two are digests.
-//! So names show what is sealed, and for whom, without any identity. Nothing in the project decides
-//! who the recipients are.
+//! So names show what is sealed, and for whom, without any identity. But anybody can rename a file,
+//! so only what a file confirms when it opens decides who gets a key.
 
 pub(crate) mod encryption;
 pub(crate) mod backup_key;
+mod list;
 mod review;
+mod seal;
+mod trust;
 mod unseal;
 
-pub use review::warn_if_undeployable;
-pub use unseal::{UnsealCounts, unseal};
+pub use list::{Access, ListedRecipient, RecipientList};
+pub use review::{SealedFile, sealed_files, warn_if_undeployable};
+pub use seal::{Consent, SealCounts, key_ids, keys_added_since, reseal, seal, seal_new_keys};
+pub use trust::{check_list_fits_files, confirmed_lists};
+pub(crate) use unseal::can_unseal;
+pub use unseal::{
+    UnsealCounts, is_admin_key, is_ca_key, set_identity_source, unseal, unseal_in_memory,
+    unseal_to_disk,
+};
 
 use super::layout;
 use crate::msp::folder::read_secret_files;
 use crate::x509::certificate::Certificate;
 use crate::x509::key::{KeyMatch, PrivateKey};
 use backup_key::BackupPublicFile;
-use encryption::Recipient;
+use encryption::Confirmation;
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabkube_fs::{Dir, SecretBytes};
@@ -27,29 +37,6 @@ use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-
-/// The recipients who can open sealed keys.
-#[derive(Clone, Copy, Debug)]
-pub struct Audience<'a> {
-    /// The recipients who can open all keys.
-    pub owners: &'a [Recipient],
-    /// The recipients who can open all keys except those of CAs.
-    pub deployers: &'a [Recipient],
-}
-
-/// The result of sealing a store's private keys, as numbers of keys.
-#[derive(Debug, Default)]
-pub struct SealCounts {
-    /// The number of keys that were sealed for the first time, or again for the same recipients, as
-    /// after a move to an environment.
-    pub added_keys: usize,
-    /// The number of keys that were sealed again, because the recipients have changed.
-    pub resealed_keys: usize,
-    /// The number of keys that were already sealed for these recipients.
-    pub unchanged_keys: usize,
-    /// The number of sealed keys whose private key is not in the store. They keep their recipients.
-    pub sealed_only_keys: usize,
-}
 
 /// A private key in the store, which belongs to a certificate.
 struct StoredKey {
@@ -66,7 +53,7 @@ struct SealedEntry {
     key_path: PathBuf,
     /// The [`short_digest`] of the public key.
     key_id: String,
-    /// The [`short_digest`] of the recipients, and the [`environment_suffix`].
+    /// The [`short_digest`] of the recipients and their list, and the [`environment_suffix`].
     audience: String,
 }
 
@@ -110,6 +97,15 @@ impl SealedEntry {
         let file = store.read(&self.sealed_path())?;
         Ok(!self.is_from_other_environment(store)
             && file.is_some_and(|file| encryption::is_well_formed(&file)))
+    }
+
+    fn read(&self, store: &Store) -> Result<Vec<u8>, Stop> {
+        Ok(store.read(&self.sealed_path())?.unwrap_or_default())
+    }
+
+    /// The list that the file claims to confirm; `None` if it was sealed without one.
+    fn claim(&self, store: &Store) -> Result<Option<Confirmation>, Stop> {
+        Ok(Confirmation::of(&self.read(store)?))
     }
 
     /// Whether the key still belongs at its path, or has been replaced there.
@@ -207,11 +203,15 @@ fn key_id(store: &Store, path: &Path, file: &[u8]) -> Result<Option<String>, Sto
         .map(|certificate| short_digest(&certificate.key_fingerprint)))
 }
 
-/// All keys in the store, whatever their names, sorted.
+/// All keys in the store, whatever their names, sorted. They need not be on disk.
 fn read_stored_keys(store: &Store) -> Result<Vec<StoredKey>, Stop> {
-    let mut paths = store.dir().walk(Dir::itself())?;
+    let mut paths = store.staged_keys();
+    paths.extend(store.unsealed_below(Path::new("")).map(Path::to_owned));
+    paths.extend(store.dir().walk(Dir::itself())?);
     paths.retain(|path| {
-        !layout::is_in_replaced_network(path) && !path.starts_with(layout::SEALED_DIR)
+        !layout::is_in_replaced_network(path)
+            && !path.starts_with(layout::SEALED_DIR)
+            && !store.is_known_to_be_public(path)
     });
     // Skip symlinks: with one, a pull request could make a CA's key look like a user's key.
     let passes_through_link = |path: &Path| store.dir().writable_path(path).is_err();
@@ -238,91 +238,6 @@ fn read_key(store: &Store, path: PathBuf) -> Result<Option<StoredKey>, Stop> {
     };
     let id = key_id(store, &path, contents.expose())?;
     Ok(id.map(|id| StoredKey { path, id, contents }))
-}
-
-/// The distinct recipients of some lists, and their [`short_digest`].
-fn recipients_with_digest(lists: &[&[Recipient]]) -> (Vec<Recipient>, String) {
-    let mut recipients = lists.concat();
-    recipients.sort_by_cached_key(Recipient::to_string);
-    recipients.dedup_by_key(|recipient| recipient.to_string());
-    let texts: Vec<_> = recipients.iter().map(Recipient::to_string).collect();
-    (recipients, short_digest(&texts.join("\n")))
-}
-
-/// Seals all keys in the store for exactly this audience. Files that already have it stay
-/// unchanged.
-pub fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, Stop> {
-    let keys = read_stored_keys(store)?;
-    let old_entries = list_sealed_entries(store)?;
-    let owners = recipients_with_digest(&[audience.owners]);
-    let owners_and_deployers = recipients_with_digest(&[audience.owners, audience.deployers]);
-    // A key can be stored at several paths. If one of them is only for owners, all of them are.
-    let owner_only_key_ids: BTreeSet<_> = keys
-        .iter()
-        .filter(|key| !layout::is_deployer_key(&key.path))
-        .map(|key| &key.id)
-        .collect();
-
-    let mut counts = SealCounts::default();
-    let mut new_entries = BTreeSet::new();
-    for key in &keys {
-        let (recipients, recipients_digest) = if owner_only_key_ids.contains(&key.id) {
-            &owners
-        } else {
-            &owners_and_deployers
-        };
-        let entry = SealedEntry {
-            key_path: key.path.clone(),
-            key_id: key.id.clone(),
-            audience: format!("{recipients_digest}{}", environment_suffix(store)),
-        };
-        if entry.has_usable_file(store)? {
-            counts.unchanged_keys += 1;
-        } else {
-            store.replace(&entry.sealed_path(), &encrypt_key(store, key, recipients)?)?;
-            // An audience is the digest of its recipients, followed by the environment's suffix.
-            let had_other_recipients = old_entries
-                .iter()
-                .filter(|old_entry| old_entry.seals_key(key))
-                .any(|old_entry| !old_entry.audience.starts_with(recipients_digest));
-            if had_other_recipients {
-                counts.resealed_keys += 1;
-            } else {
-                counts.added_keys += 1;
-            }
-        }
-        new_entries.insert(entry);
-    }
-    store.sync_to_disk()?;
-
-    for old_entry in old_entries
-        .iter()
-        .filter(|old_entry| !new_entries.contains(old_entry))
-    {
-        if is_superseded(store, old_entry, &keys)? {
-            store.remove(&old_entry.sealed_path())?;
-        } else {
-            counts.sealed_only_keys += 1;
-        }
-    }
-    store.sync_to_disk()?;
-
-    layout::gitignore_keys(store)?;
-    Ok(counts)
-}
-
-/// Whether the key of an old sealed file has just been sealed under another name.
-fn is_superseded(store: &Store, old_entry: &SealedEntry, keys: &[StoredKey]) -> Result<bool, Stop> {
-    let is_key_in_store = keys.iter().any(|key| key.id == old_entry.key_id);
-    let has_moved = is_key_in_store && !old_entry.seals_current_key(store)?;
-    let is_resealed = keys.iter().any(|key| old_entry.seals_key(key));
-    Ok(has_moved || is_resealed)
-}
-
-fn encrypt_key(store: &Store, key: &StoredKey, recipients: &[Recipient]) -> Result<Vec<u8>, Stop> {
-    let header = header_line(store, &key.path);
-    let plaintext = SecretBytes::new([header.as_bytes(), key.contents.expose()].concat());
-    encryption::encrypt_as_text(recipients, plaintext.expose())
 }
 
 /// Warns of sealed files that git ignores, because a clone needs them.
@@ -406,9 +321,7 @@ pub fn warn_of_unsealed_keys(store: &Store, problems: &mut Problems) -> Result<(
     }
 
     let current_entries = review::filter_current_entries(store, &sealed_entries)?;
-    if let Some(problem) = review::mixed_recipients_problem(store, &current_entries) {
-        problems.push(problem);
-    }
+    problems.extend(review::mixed_recipients_problem(store, &current_entries)?);
     Ok(())
 }
 
@@ -420,8 +333,8 @@ fn unsealed_keys_problem(store: &Store, key_paths: &BTreeSet<PathBuf>) -> Option
     let message = format!("{} not sealed yet", count(key_paths.len(), "private key"));
     let places = key_paths.iter().map(|path| store.place(path));
     let help = advice!(
-        "on the machine that has these keys, run {} again with all recipients, and commit",
-        command::fabkube("crypto seal --to …")
+        "on the machine that has these keys, run {}, and commit",
+        command::fabkube("crypto seal")
     );
     Some(
         Problem::new(Code::UnsealedKeys, message)

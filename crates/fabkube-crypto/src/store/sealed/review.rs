@@ -1,6 +1,7 @@
 //! Finds out, without any private key, whether a clone could unseal what it needs to deploy.
 
 use super::backup_key::BackupPublicFile;
+use super::trust::check_list_fits_files;
 use super::{
     SealedEntry, list_sealed_entries, short_digest, unsealed_keys_problem,
     warn_of_ignored_sealed_files,
@@ -9,9 +10,10 @@ use crate::store::layout;
 use crate::store::reader::{self, StoredOrg};
 use crate::x509::profile::Usage;
 use fabkube_diagnostics::words::count;
-use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, advice, command};
 use fabkube_network::{Network, Org};
 use fabkube_project::store::Store;
+use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -34,10 +36,7 @@ pub fn warn_if_undeployable(
 
     if let Some(first_item) = ungenerated_items.first() {
         let message = format!("`{first_item}` is not generated yet, so a clone cannot deploy");
-        let help = advice!(
-            "run your usual {} where the keys are, seal any new ones, and commit",
-            command::fabkube("render")
-        );
+        let help = advice!("run {}, and commit", command::fabkube("generate"));
         problems.push(Problem::new(Code::MissingInClone, message).help(help));
     }
 
@@ -74,9 +73,7 @@ pub fn warn_if_undeployable(
     if let Some(problem) = unsealed_keys_problem(store, &paths_to_seal) {
         problems.push(problem);
     }
-    if let Some(problem) = mixed_recipients_problem(store, &current_entries) {
-        problems.push(problem);
-    }
+    problems.extend(mixed_recipients_problem(store, &current_entries)?);
     Ok(())
 }
 
@@ -168,9 +165,9 @@ fn unopenable_fabric_ca_key_problem(
         org.domain
     );
     let help = advice!(
-        "repeat your {} with `--to` in place of `--deployer`; if no deployer applies the Secrets, \
-         add `--allow FK1052`",
-        command::fabkube("crypto seal")
+        "make the deployer an owner, with {}; if no deployer applies the Secrets, add `--allow \
+         FK1052`",
+        command::fabkube("crypto seal --add KEY")
     );
     Some(
         Problem::new(Code::FabricCaSealed, message)
@@ -179,13 +176,25 @@ fn unopenable_fabric_ca_key_problem(
     )
 }
 
-/// The problem of keys that are sealed for other recipients than the rest. One `seal` has one
-/// audience for the keys of CAs, and one for all others. It is unknown which of several is the
-/// right one, so the problem names the files of the rarer ones.
+/// The problem of a list that the CAs contradict, or of keys that are sealed for other recipients
+/// than the rest. One list has one audience for the keys of CAs, and one for all others.
 pub(super) fn mixed_recipients_problem(
     store: &Store,
     current_entries: &[&SealedEntry],
-) -> Option<Problem> {
+) -> Result<Option<Problem>, Stop> {
+    let has_list = match check_list_fits_files(store) {
+        Ok(list) => list.is_some(),
+        // The keys still open, so this must not stop a command for an emergency.
+        Err(Stop::Refused(problem)) => {
+            return Ok(Some(Problem {
+                code: Code::RecipientsDiffer,
+                severity: Severity::Warning,
+                ..*problem
+            }));
+        }
+        Err(stop) => return Err(stop),
+    };
+
     // The keys of CAs may be sealed for other recipients than the rest, so compare them separately.
     let (deployer_key_entries, ca_key_entries): (Vec<&SealedEntry>, Vec<&SealedEntry>) =
         current_entries
@@ -194,25 +203,28 @@ pub(super) fn mixed_recipients_problem(
     let mut outliers = entries_with_minority_recipients(&deployer_key_entries);
     outliers.extend(entries_with_minority_recipients(&ca_key_entries));
     if outliers.is_empty() {
-        return None;
+        return Ok(None);
     }
 
     let key_count = count(outliers.len(), "private key");
     let message = format!("{key_count} not sealed for the same recipients as the others");
+    let options = if has_list {
+        ""
+    } else {
+        " --to KEY… [--deployer KEY…]"
+    };
     let help = advice!(
-        "whoever has these keys, or can get them with {}, must repeat {} with all current \
-         recipients, and commit",
-        command::fabkube("crypto unseal"),
-        command::fabkube("crypto seal --to …")
+        "as an owner, run {}, and commit",
+        command::fabkube(format!("crypto seal{options}"))
     );
     let places = outliers
         .iter()
         .map(|entry| store.place(&entry.sealed_path()));
-    Some(
+    Ok(Some(
         Problem::new(Code::RecipientsDiffer, message)
             .at_places(places)
             .help(help),
-    )
+    ))
 }
 
 /// The entries whose audience differs from the most common one.
@@ -228,4 +240,36 @@ fn entries_with_minority_recipients<'a>(entries: &[&'a SealedEntry]) -> Vec<&'a 
     groups.sort_by_key(Vec::len);
     let _majority = groups.pop();
     groups.concat()
+}
+
+/// A sealed file, as a reviewer can see it.
+pub struct SealedFile {
+    /// The path of its key in the store.
+    pub key_path: PathBuf,
+    pub key_id: String,
+    /// The digest in its name that stands for its recipients.
+    pub audience: String,
+    /// The rest of its name, which stands for its environment.
+    pub environment: String,
+    /// A digest of its content, whatever its line endings.
+    pub content: String,
+}
+
+pub fn sealed_files(store: &Store) -> Result<Vec<SealedFile>, Stop> {
+    let mut files = Vec::new();
+    for entry in list_sealed_entries(store)? {
+        let text = String::from_utf8_lossy(&entry.read(store)?).replace('\r', "");
+        let (audience, environment) = entry
+            .audience
+            .split_once('@')
+            .unwrap_or((&entry.audience, ""));
+        files.push(SealedFile {
+            audience: audience.to_owned(),
+            environment: environment.to_owned(),
+            content: hex::encode(Sha256::digest(text)),
+            key_path: entry.key_path,
+            key_id: entry.key_id,
+        });
+    }
+    Ok(files)
 }

@@ -2,14 +2,144 @@
 
 use super::backup_key::BackupPublicFile;
 use super::encryption::{DecryptFailure, Identities};
-use super::{SealedEntry, StoredKey, header_line, key_id, list_sealed_entries, read_stored_keys};
+use super::{
+    SealedEntry, StoredKey, header_line, key_id, list_sealed_entries, read_key, read_stored_keys,
+};
 use crate::store::{layout, spare_keys};
 use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_fs::process::IDENTITY_VARIABLE;
 use fabkube_fs::{SecretBytes, key_detection};
 use fabkube_network::Network;
 use fabkube_project::store::Store;
-use std::collections::BTreeSet;
-use std::path::Path;
+use rayon::prelude::*;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+/// Reads the user's identities. It may ask for a passphrase, so it runs once, when they are needed.
+type IdentitySource = fn() -> Result<Identities, Problem>;
+
+static IDENTITY_SOURCE: OnceLock<IdentitySource> = OnceLock::new();
+static IDENTITIES: OnceLock<Result<Identities, Problem>> = OnceLock::new();
+
+/// Says whether a run needs the key at a path in the store.
+type Need<'a> = &'a (dyn Fn(&Path) -> bool + Sync);
+
+/// Lets this process unseal the keys that it needs.
+pub fn set_identity_source(source: IdentitySource) {
+    IDENTITY_SOURCE.get_or_init(|| source);
+}
+
+pub(super) fn require_identities() -> Result<&'static Identities, Stop> {
+    let Some(&source) = IDENTITY_SOURCE.get() else {
+        let message = "this needs your identity, to check the sealed keys";
+        let help = format!(
+            "name your private key of SSH or age: `export {IDENTITY_VARIABLE}=~/.ssh/id_ed25519`"
+        );
+        return Err(Problem::new(Code::SealingFailed, message).help(help).into());
+    };
+    let identities = IDENTITIES.get_or_init(source).as_ref();
+    identities.map_err(|problem| problem.clone().into())
+}
+
+/// Whether the user has an identity, and this store may open keys, but has not unsealed them yet.
+pub(crate) fn can_unseal(store: &Store) -> bool {
+    IDENTITY_SOURCE.get().is_some() && store.key_dir().is_some() && !store.holds_keys_in_memory()
+}
+
+/// Whether a key is one of an org's `Admin`.
+pub fn is_admin_key(path: &Path) -> bool {
+    let org_dir: PathBuf = path.iter().take(layout::ORG_DIR_DEPTH).collect();
+    let admin_dir = fabkube_fs::parent(&layout::admin_msp(&org_dir)).to_owned();
+    path.starts_with(admin_dir) && !layout::is_archived(path)
+}
+
+/// Whether a key is one of a CA that issues.
+pub fn is_ca_key(path: &Path) -> bool {
+    !layout::is_deployer_key(path) && !layout::is_archived(path)
+}
+
+/// The sealed files of the keys that the store lacks, among those that `is_selected` accepts.
+fn missing_entries(store: &Store, is_selected: Need<'_>) -> Result<Vec<SealedEntry>, Stop> {
+    let is_missing = |entry: &SealedEntry| {
+        // A key file can have any name.
+        let dir = fabkube_fs::parent(&entry.key_path);
+        for name in store.list(dir)? {
+            let path = dir.join(name);
+            if !store.dir().is_dir(&path)?
+                && read_key(store, path)?.is_some_and(|key| key.id == entry.key_id)
+            {
+                return Ok(false);
+            }
+        }
+        entry.seals_current_key(store)
+    };
+    let results: Vec<Result<_, Stop>> = list_sealed_entries(store)?
+        .into_par_iter()
+        .filter(|entry| is_selected(&entry.key_path))
+        .map(|entry| Ok(is_missing(&entry)?.then_some(entry)))
+        .collect();
+    results.into_iter().filter_map(Result::transpose).collect()
+}
+
+/// Decrypts the missing keys that `is_wanted` accepts, if the user has an identity, and if a needed
+/// key is among the missing ones. Those that are sealed only for others stay missing.
+fn decrypt_if_needed(
+    store: &Store,
+    is_needed: Need<'_>,
+    is_wanted: Need<'_>,
+) -> Result<Vec<StoredKey>, Stop> {
+    if !can_unseal(store) || missing_entries(store, is_needed)?.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let identities = require_identities()?;
+    let entries = missing_entries(store, is_wanted)?;
+    let results: Vec<_> = entries
+        .par_iter()
+        .map(|entry| decrypt_key(store, entry, identities))
+        .collect();
+    let mut keys = Vec::new();
+    for (entry, result) in entries.iter().zip(results) {
+        match result? {
+            Ok(key) => keys.push(key),
+            Err(DecryptFailure::Damaged) if is_needed(&entry.key_path) => {
+                return Err(damaged_or_foreign_file_problem(store, entry).into());
+            }
+            Err(_) => {}
+        }
+    }
+    Ok(keys)
+}
+
+/// If a needed key is only sealed, gives the store all its missing keys in memory. Returns whether
+/// it has done so.
+pub fn unseal_in_memory(store: &Store, is_needed: Need<'_>) -> Result<bool, Stop> {
+    let keys = decrypt_if_needed(store, is_needed, &|_| true)?;
+    let keys: BTreeMap<_, _> = keys
+        .into_iter()
+        .map(|key| (key.path, key.contents))
+        .collect();
+    let has_keys = !keys.is_empty();
+    if has_keys {
+        store.hold_in_memory(keys);
+    }
+    Ok(has_keys)
+}
+
+/// Writes the needed keys that are only sealed, for a run that moves their files, or passes them on.
+pub fn unseal_to_disk(network: &Network, store: &Store, is_needed: Need<'_>) -> Result<(), Stop> {
+    let keys = decrypt_if_needed(store, is_needed, is_needed)?;
+    let mut problems = Problems::new();
+    for key in &keys {
+        check_destination(store, &key.path, &mut problems)?;
+    }
+    match problems.iter().next() {
+        Some(problem) => Err(problem.clone().into()),
+        None if keys.is_empty() => Ok(()),
+        None => restore_keys(network, store, &keys.iter().collect::<Vec<_>>()),
+    }
+}
 
 /// The result of unsealing a store's private keys, as numbers of keys.
 #[derive(Debug, Default)]
@@ -117,30 +247,37 @@ fn restore_keys(network: &Network, store: &Store, missing_keys: &[&StoredKey]) -
     Ok(())
 }
 
-fn decrypt_key(
+/// Decrypts a sealed file, and does not check that its content is the key of a certificate.
+pub(super) fn decrypt_file(
     store: &Store,
     entry: &SealedEntry,
     identities: &Identities,
 ) -> Result<Result<StoredKey, DecryptFailure>, Stop> {
-    let ciphertext = store.read(&entry.sealed_path())?.unwrap_or_default();
-    let plaintext = match identities.decrypt(&ciphertext) {
-        Ok(plaintext) => plaintext,
-        Err(failure) => return Ok(Err(failure)),
-    };
-
     // The header contains the key's path, so a sealed key that was moved is rejected.
     let header = header_line(store, &entry.key_path);
-    let Some(key_bytes) = plaintext.expose().strip_prefix(header.as_bytes()) else {
-        return Ok(Err(DecryptFailure::Damaged));
-    };
-    match key_id(store, &entry.key_path, key_bytes)? {
-        Some(id) if id == entry.key_id => Ok(Ok(StoredKey {
-            path: entry.key_path.clone(),
-            id,
-            contents: SecretBytes::copy_of(key_bytes),
-        })),
-        _ => Ok(Err(DecryptFailure::Damaged)),
-    }
+    Ok(identities
+        .decrypt(&entry.read(store)?)
+        .and_then(|plaintext| {
+            let key = plaintext.expose().strip_prefix(header.as_bytes());
+            Ok(StoredKey {
+                path: entry.key_path.clone(),
+                id: entry.key_id.clone(),
+                contents: SecretBytes::copy_of(key.ok_or(DecryptFailure::Damaged)?),
+            })
+        }))
+}
+
+pub(super) fn decrypt_key(
+    store: &Store,
+    entry: &SealedEntry,
+    identities: &Identities,
+) -> Result<Result<StoredKey, DecryptFailure>, Stop> {
+    Ok(match decrypt_file(store, entry, identities)? {
+        Ok(key) if key_id(store, &key.path, key.contents.expose())?.as_ref() != Some(&key.id) => {
+            Err(DecryptFailure::Damaged)
+        }
+        result => result,
+    })
 }
 
 fn damaged_or_foreign_file_problem(store: &Store, entry: &SealedEntry) -> Problem {
@@ -185,8 +322,8 @@ fn nothing_to_unseal_problem(store: &Store, undecryptable_count: usize) -> Probl
         _ => (
             "no key is sealed for this identity",
             advice!(
-                "use another identity, or let somebody who has the keys add your public key to {}",
-                command::fabkube("crypto seal")
+                "use another identity, or let an owner add your public key with {}",
+                command::fabkube("crypto seal --add KEY")
             ),
         ),
     };

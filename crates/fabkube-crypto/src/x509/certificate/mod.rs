@@ -256,6 +256,14 @@ impl Certificate {
         self.attributes.contains_key("hf.EnrollmentID")
     }
 
+    /// Whether a CA looks like those that fabkube and cryptogen generate for an org's domain. Other
+    /// roots rarely have extended key usages.
+    pub(crate) fn looks_generated_for(&self, domain: &str) -> bool {
+        self.subject == self.issuer
+            && self.extended_usage.is_some()
+            && self.subject_text.contains(&format!("O={domain}"))
+    }
+
     pub fn serial_in_hex(&self) -> String {
         hex::encode(&self.serial)
     }

@@ -263,7 +263,7 @@ fn the_script_answers_for_folders_files_and_vanished_files() {
     std::fs::write(folder.join("table"), "a\0b\n").unwrap();
 
     let requests = r"printf '%s\n' store store/gone store/empty store/table";
-    let output = std::process::Command::new("sh")
+    let output = fabkube_fs::process::command("sh")
         .args([
             "-ec",
             &format!("{requests} | {{ {SEND_FILES_SCRIPT}\n}}"),
