@@ -71,6 +71,9 @@ pub async fn apply(
     let result = run_until(stop_signal, Box::pin(apply_run.run(received_proposals))).await;
     // The run may have created claims, however it has ended.
     apply_run.protect_unplanned_volumes().await;
+    let project = &apply_run.target.options.project;
+    users
+        .add_saved(&fabkube_pipeline::load_lock(project, &mut Problems::new()).unwrap_or_default());
     if matches!(result, Some(Ok(()))) {
         users.drop_revoked();
     }

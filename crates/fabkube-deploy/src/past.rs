@@ -55,17 +55,20 @@ impl Prepared {
                 ca_key: current.ca_key.clone(),
                 ..OrgLock::default()
             };
-            users.add_users_of(current);
+            // A later build of this run may generate other keys, and only those are saved.
+            if generated.stores.additions.keys.is_empty() {
+                users.add_users_of(current);
+            }
             if let Some(recorded) = old_record.get(&org_dir) {
                 users.add_users_of(recorded);
                 if let Some(org_lock) = lock.orgs.get_mut(&org_dir) {
                     org_lock.add_users_of(recorded);
                 }
             }
-            keep_newest_certificates(&mut users);
 
             let revocations = &generated.material.public().org(org.id).revocations;
-            let serials = users.users.values().flatten().map(|entry| &entry.serial);
+            let entries = users.users.values().chain(current.users.values()).flatten();
+            let serials = entries.map(|entry| &entry.serial);
             let revoked = serials.filter(|serial| revocations.is_serial_revoked(serial));
             deployed.revoked_serials.extend(revoked.cloned());
             new_record.insert(org_dir, users);
@@ -93,11 +96,11 @@ fn keep_newest_certificates(users: &mut OrgLock) {
     for (name, entries) in &users.users {
         // The entries are sorted by date.
         for entry in entries.iter().filter(|entry| entry.expires >= today) {
-            newest.insert((name, &entry.key), entry.serial.clone());
+            newest.insert((name, &entry.key), entry.clone());
         }
     }
-    let serials: BTreeSet<_> = newest.into_values().collect();
-    users.retain_certificates(|_, entry| serials.contains(&entry.serial));
+    let kept: BTreeSet<_> = newest.into_values().collect();
+    users.retain_certificates(|_, entry| kept.contains(entry));
 }
 
 /// Whether the cluster has a volume of the network that `lock` describes.
@@ -118,6 +121,19 @@ async fn has_volumes(cluster: &Cluster, lock: &Lock) -> Result<bool, Error> {
 }
 
 impl DeployedUsers {
+    /// Adds the users of the lock file that the run has saved.
+    pub(crate) fn add_saved(&mut self, lock: &Lock) {
+        for (org_dir, users) in self.records.values_mut().flat_map(|(_, record)| record) {
+            if let Some(saved) = lock.orgs.get(org_dir) {
+                if users.users.is_empty() {
+                    users.ca_key.clone_from(&saved.ca_key);
+                }
+                users.add_users_of(saved);
+            }
+            keep_newest_certificates(users);
+        }
+    }
+
     /// Forgets the revoked certificates, once the network has their revocation.
     pub(crate) fn drop_revoked(&mut self) {
         for (_, record) in self.records.values_mut() {

@@ -34,7 +34,10 @@ impl Args {
         })?;
 
         if revocations.is_empty() {
-            report::line("no user who has left your files has a valid certificate");
+            report::line(
+                "the project knows no valid certificate of a user who has left; after a `git \
+                 revert`, `fabkube diff COMMIT` with the deployed commit says how to get one back",
+            );
             return Ok(());
         }
         for revocation in &revocations {

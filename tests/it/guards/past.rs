@@ -11,6 +11,8 @@ use serde_json::json;
 use std::io::Write;
 
 const COMMANDS: [&str; 4] = ["check", "diff", "apply", "render"];
+/// An edit of another branch that changes the lock file too.
+const CHAINCODE: &str = "  chaincodes: [{name: assets, version: \"1.0\", image: \"assets:1.0\"}]\n";
 const ALL: &str = "check diff apply render";
 /// The lock file has recorded the edit, or has lost the earlier state.
 const ONLY_DIFF: &str = "diff";
@@ -184,9 +186,14 @@ impl Row {
         commit(&project);
 
         git(&project, "switch -q main").ok();
-        project.write("README.md", "Another change.");
+        project.append("network.yaml", CHAINCODE);
+        project.ok(self.render());
         commit(&project);
-        git(&project, "merge --no-edit edit").ok();
+        // The first command that writes resolves a conflict in the lock file.
+        if git(&project, "merge --no-edit edit").code != 0 {
+            project.fabkube(self.render());
+            commit(&project);
+        }
         expect("after a merge", &project, self.render(), after_render);
 
         let clone = Project::empty();

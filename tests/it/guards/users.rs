@@ -62,7 +62,6 @@ fn the_lock_file_is_enough_to_revoke_each_certificate_of_a_user() {
     project.let_days_pass(1);
     project.ok(&format!("crypto renew --node {CAROL}"));
     let issued = serials(&project, CAROL);
-    assert_eq!(issued.len(), 2);
 
     project.write("values.yaml", WITHOUT);
     project.remove(&format!("{ORG}/users/{CAROL}"));

@@ -425,6 +425,13 @@ fn unknown_holder_problem(name: &str, request: &KeyRequest<'_>) -> Problem {
     }
 
     let mut problem = unknown_member_problem(name);
+    if let Some(help) = &mut problem.help {
+        *help += advice!(
+            "\nif a `git revert` has removed the user, {} with the deployed commit says how to get \
+             the certificate back",
+            command::fabkube("diff COMMIT")
+        );
+    }
     if network.orgs.iter().any(|org| org.fabric_ca.is_some())
         && let Some(help) = &mut problem.help
     {

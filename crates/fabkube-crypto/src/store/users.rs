@@ -130,7 +130,7 @@ impl<'a> OrgUsers<'a> {
                 recorded.retain(|entry| entry.expires >= today);
                 recorded.insert(entry_of(certificate));
             }
-            if user.is_additional_admin() {
+            if user.is_additional_admin() || self.is_admin(certificate) {
                 let serial = certificate.serial_in_hex();
                 org_lock.admin_serials.insert(name.to_owned(), serial);
             } else if !lost_serials.contains_key(name) {
@@ -151,9 +151,11 @@ impl<'a> OrgUsers<'a> {
         let folders = orphaned_user_dirs(self.org, self.store)?;
         let mut admins: BTreeSet<_> = past.admin_serials.keys().collect();
         for name in &folders {
-            if self.valid_certificates(name)?.iter().any(|certificate| {
-                certificate.role() == Some("admin") || self.msp.lists_admin(certificate)
-            }) {
+            if self
+                .valid_certificates(name)?
+                .iter()
+                .any(|certificate| self.is_admin(certificate))
+            {
                 lost_serials.entry(name.clone()).or_default();
                 admins.insert(name);
             }
@@ -171,6 +173,10 @@ impl<'a> OrgUsers<'a> {
         Ok(leavers
             .filter(|leaver| leaver.is_admin || !leaver.is_listed || past.holders.is_empty())
             .collect())
+    }
+
+    fn is_admin(&self, certificate: &Certificate) -> bool {
+        certificate.role() == Some("admin") || self.msp.lists_admin(certificate)
     }
 
     /// The certificates of a holder in the store that Fabric still accepts.

@@ -35,7 +35,8 @@ pub struct Generated {
     /// Whether volume claims get their finalizer, or lose it. `None` leaves them alone, so that a
     /// checkout from before the first pin takes no protection away.
     pub protects_volumes: Option<bool>,
-    pub(crate) is_meant_to_last: bool,
+    /// Whether the network of the last render was more than an experiment.
+    pub(crate) was_meant_to_last: bool,
     /// The unsaved keys, blocks and lock file.
     pub stores: Stores,
 }
@@ -82,13 +83,14 @@ pub fn generate(
     lock_file::record_guessed_channels(&network, &mut stores.new_lock);
     package_ids.record_in_lock(&network, &mut stores.new_lock);
 
-    let is_meant_to_last = past::is_meant_to_last(options.project, &network, &stores.new_lock);
+    let [was_meant_to_last, is_meant_to_last] = [&stores.old_lock, &stores.new_lock]
+        .map(|lock| past::is_meant_to_last(options.project, &network, lock));
     let protects_by_default = is_meant_to_last && !options.leaves_volumes_alone;
     Ok(Generated {
         protects_volumes: network
             .protects_volumes
             .or(protects_by_default.then_some(true)),
-        is_meant_to_last,
+        was_meant_to_last,
         network,
         material,
         artifacts,

@@ -74,7 +74,7 @@ impl<'a> Past<'a> {
             lock,
             blocks,
             source: Source::LockFile,
-            is_meant_to_last: generated.is_meant_to_last,
+            is_meant_to_last: generated.was_meant_to_last,
         })
     }
 
@@ -101,7 +101,7 @@ impl<'a> Past<'a> {
             lock: &base.stores.new_lock,
             blocks: blocks.collect(),
             source: Source::Base,
-            is_meant_to_last: base.is_meant_to_last,
+            is_meant_to_last: true,
         }
     }
 
@@ -154,7 +154,7 @@ pub(crate) fn record_users(
     material: &Material,
     stores: &mut Stores,
 ) -> Result<(), Stop> {
-    let leavers = if is_meant_to_last(project, network, &stores.new_lock) {
+    let leavers = if is_meant_to_last(project, network, &stores.old_lock) {
         Leavers::Keep
     } else {
         Leavers::Forget

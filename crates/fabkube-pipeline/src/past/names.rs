@@ -125,7 +125,7 @@ fn reused_names_problem(past: &Past<'_>, org: &Org, reused_names: &[&str]) -> Pr
 fn refusal_help(past: &Past<'_>, code: Code, remedy: Advice) -> Advice {
     if past.source == Source::Base {
         return advice!(
-            "{}\nif you have deleted those volumes, add `--allow {code}` to this command",
+            "{}\nif you have deleted the earlier volumes, add `--allow {code}` to this command",
             remedy
         );
     }
@@ -135,7 +135,7 @@ fn refusal_help(past: &Past<'_>, code: Code, remedy: Advice) -> Advice {
         remedy
     };
     help += advice!(
-        "\nif the earlier files were never deployed, or you have deleted those volumes, record the \
+        "\nif the earlier files were never deployed, or you have deleted their volumes, record the \
          edit: {}",
         command::fabkube(format!("render --allow {code} >/dev/null"))
     );

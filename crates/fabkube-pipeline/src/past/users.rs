@@ -32,10 +32,13 @@ pub(super) fn problems(past: &Past<'_>, generated: &Generated) -> Result<Vec<Pro
         ..
     } = generated;
     let no_lock = OrgLock::default();
+    // A channel that the files no longer list may keep running, with any of the orgs.
+    let mut past_channels = past.lock.channels.keys();
+    let knows_members =
+        !network.channels.is_empty() && past_channels.all(|name| network.channel(name).is_some());
     let mut cases = Vec::new();
     for org in &network.orgs {
-        let has_left_channels =
-            !network.channels.is_empty() && !network.has_channel_member(&org.msp_id);
+        let has_left_channels = knows_members && !network.has_channel_member(&org.msp_id);
         if !past.runs() || has_left_channels {
             continue;
         }
@@ -102,6 +105,12 @@ fn problem(code: Code, cases: &[&Case<'_>], past: &Past<'_>, generated: &Generat
     } else if past.may_never_have_run() {
         help = help_with_new_network_hint(help);
     }
+    if past.source == Source::LockFile && cases.iter().any(|case| !case.leaver.is_listed) {
+        help = advice!(
+            "if the last render had a `-f` or `--set` with these users, pass it again; otherwise, {}",
+            help
+        );
+    }
     help += if code == Code::DeletedAdmin {
         advice!(
             "\nto keep an administrator, list the user in {}, with `role: admin`",
@@ -136,7 +145,8 @@ fn revocation_help(cases: &[&Case<'_>], generated: &Generated) -> Advice {
     for Case { leaver, .. } in restored {
         if leaver.is_listed {
             return advice!(
-                "get the old certificate of `{}` from the history of git, and run {}",
+                "if you have reverted a new key of `{}`, revert that again, because the key before it \
+                 may have leaked; otherwise, get the lost certificate from the history of git, and run {}",
                 leaver.name.clone(),
                 command::fabkube("crypto revoke FILE")
             );

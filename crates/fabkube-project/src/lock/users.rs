@@ -69,7 +69,9 @@ impl OrgLock {
             certificates.retain(|certificate| is_kept(name, certificate));
             !certificates.is_empty()
         });
-        self.admin_serials
-            .retain(|name, _| self.users.contains_key(name));
+        self.admin_serials.retain(|name, serial| {
+            let mut certificates = self.users.get(name).into_iter().flatten();
+            certificates.any(|certificate| certificate.serial == *serial)
+        });
     }
 }
