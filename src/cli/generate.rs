@@ -42,6 +42,7 @@ struct Pending {
 impl Args {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let (mut all, stale_dirs) = project_args.run_and_report(|problems| {
+            problems.guard_deployment();
             let footprints = Footprints::default();
             let all = environments::run_for_each(project_args, problems, |project, problems| {
                 self.build(project, &footprints, problems)

@@ -53,9 +53,10 @@ pub use store::sealed::backup_key::{
 pub use store::sealed::encryption::{Identities, Recipient};
 pub use store::sealed::{
     Access, Consent, ListedRecipient, RecipientList, SealCounts, SealedFile, UnsealCounts,
-    check_list_fits_files, confirmed_lists, is_admin_key, is_ca_key, key_ids, keys_added_since,
-    reseal, seal, seal_new_keys, sealed_files, set_identity_source, unseal, unseal_in_memory,
-    unseal_to_disk, warn_if_undeployable, warn_of_unsealed_keys,
+    check_list_fits_files, confirmed_lists, count_keys_of_other_lists, has_confirmed_list,
+    is_admin_key, is_ca_key, key_ids, keys_added_since, readmission_problem, remove_outdated_files,
+    require_list, reseal, seal, seal_new_keys, sealed_files, set_identity_source, unseal,
+    unseal_in_memory, unseal_to_disk, warn_if_undeployable, warn_of_unsealed_keys,
 };
 pub use store::signing_identity::{
     SigningIdentity, administrators_of_removed_orgs, former_administrators, read_administrators,

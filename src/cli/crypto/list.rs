@@ -9,6 +9,7 @@ use fabkube_crypto::{
     renewal_help,
 };
 use fabkube_diagnostics::Stop;
+use fabkube_diagnostics::words::count;
 use fabkube_fs::to_slash_path;
 use fabkube_network::Period;
 use fabkube_pipeline::commands;
@@ -128,7 +129,14 @@ fn recipients_table(store: &Store) -> Result<String, Stop> {
         };
         table.add_row(&[entry.name.clone(), access.to_owned(), entry.key.clone()]);
     }
-    Ok(format!("\n{}", table.text()))
+    let exception = match fabkube_crypto::count_keys_of_other_lists(store, &list)? {
+        0 => String::new(),
+        key_count => format!(
+            "but others may unseal {}: run `fabkube crypto seal`\n",
+            count(key_count, "key")
+        ),
+    };
+    Ok(format!("\n{}{exception}", table.text()))
 }
 
 /// One row of `crypto list`: an expected certificate that exists, and when it expires.

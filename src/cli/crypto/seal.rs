@@ -4,7 +4,7 @@ use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::{environments, identity, report};
-use fabkube_crypto::{Access, Consent, ListedRecipient, RecipientList, SealCounts};
+use fabkube_crypto::{Access, Consent, ListedRecipient, RecipientList, SealCounts, require_list};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::command::shell_quoted_path;
 use fabkube_diagnostics::words::{count, list_all};
@@ -53,8 +53,8 @@ struct Resealed {
     _guard: fabkube_fs::DirLock,
     list: RecipientList,
     key_count: usize,
-    /// The recipients whom this run removes, as they were.
-    removed: Vec<ListedRecipient>,
+    /// What must follow the removal of recipients.
+    steps: Option<Advice>,
 }
 
 impl Args {
@@ -153,24 +153,13 @@ fn seal_for_list(project_args: &ProjectArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn require_list(store: &Store) -> Result<RecipientList, Stop> {
-    fabkube_crypto::check_list_fits_files(store)?.ok_or_else(|| {
-        let help = advice!(
-            "name all of them once: {}",
-            command::fabkube("crypto seal --to KEY… [--deployer KEY…]")
-        );
-        let message = "this network has no list of recipients yet";
-        Problem::new(Code::SealingFailed, message).help(help).into()
-    })
-}
-
 impl EditArgs {
     fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let all = project_args.run_and_report(|problems| {
             let mut added = parse_recipients(project_args, "--add-deployer", &self.add_deployer)?;
             added.extend(parse_recipients(project_args, "--add", &self.add)?);
-            let all = environments::run_for_each(project_args, problems, |project, _| {
-                self.reseal(project, &added)
+            let all = environments::run_for_each(project_args, problems, |project, problems| {
+                self.reseal(project, &added, problems)
             })?;
             self.check_names_are_known(&all)?;
             Ok(all)
@@ -187,10 +176,9 @@ impl EditArgs {
                 count(resealed.key_count, "key"),
                 list_all(entries.iter().map(|entry| format!("`{}`", entry.name)))
             ));
-            if !resealed.removed.is_empty() {
+            if let Some(steps) = resealed.steps {
                 let reporter =
                     Reporter::new(project_args.command_options(project.environment.as_deref()));
-                let steps = steps_after_removal(&project, &resealed.removed)?;
                 next_steps.push(reporter.format_advice(&steps).into());
             }
         }
@@ -199,7 +187,12 @@ impl EditArgs {
         Ok(())
     }
 
-    fn reseal(&self, project: &Project, added: &[ListedRecipient]) -> Result<Resealed, Stop> {
+    fn reseal(
+        &self,
+        project: &Project,
+        added: &[ListedRecipient],
+        problems: &mut Problems,
+    ) -> Result<Resealed, Stop> {
         let store = fabkube_crypto::open_key_store(&project.crypto_dir())?.begin_staging();
         let guard = store.lock_exclusive(&TerminalProgress::new())?;
         let old_lists = match require_list(&store) {
@@ -213,9 +206,7 @@ impl EditArgs {
 
         let mut removed = Vec::new();
         for entry in list.clone().entries() {
-            if entry.access != Access::Removed
-                && self.remove.iter().any(|name| is_named(entry, name))
-            {
+            if self.remove.iter().any(|name| is_named(entry, name)) {
                 list.set(&ListedRecipient {
                     access: Access::Removed,
                     ..entry.clone()
@@ -224,6 +215,13 @@ impl EditArgs {
             }
         }
         for recipient in added {
+            // A file with several keys may be an outdated list of the team.
+            if let Some(old) = list.get(&recipient.key)
+                && old.access == Access::Removed
+                && added.len() > 1
+            {
+                return Err(fabkube_crypto::readmission_problem(&store, old).into());
+            }
             list.set(recipient);
         }
         if list
@@ -240,16 +238,21 @@ impl EditArgs {
         }
 
         let key_count = if old_lists == [list.clone()] && !self.merge {
+            fabkube_crypto::remove_outdated_files(&store, &list)?;
             0
         } else {
-            fabkube_crypto::reseal(&store, &old_lists, &list)?
+            let ask = |list: &_, count| identity::confirm_recipients(project, list, count);
+            fabkube_crypto::reseal(&store, &old_lists, &list, Consent::Ask(&ask))?
         };
+        let steps = (!removed.is_empty())
+            .then(|| steps_after_removal(project, &removed, problems))
+            .transpose()?;
         Ok(Resealed {
             store,
             _guard: guard,
             list,
             key_count,
-            removed,
+            steps,
         })
     }
 
@@ -287,9 +290,13 @@ fn names(recipients: &[ListedRecipient]) -> String {
 }
 
 /// The commands that make worthless what removed recipients can still open in older commits.
-fn steps_after_removal(project: &Project, removed: &[ListedRecipient]) -> Result<Advice, Stop> {
+fn steps_after_removal(
+    project: &Project,
+    removed: &[ListedRecipient],
+    problems: &mut Problems,
+) -> Result<Advice, Stop> {
     // A deployer had no key of a CA, but only new CAs end the TLS certificates of the other keys.
-    let certificates = commands::list_certificates(project, &mut Problems::new())?;
+    let certificates = commands::list_certificates(project, problems)?;
     let mut options = String::new();
     for entry in certificates
         .iter()

@@ -11,8 +11,9 @@ use crate::cli::{print, report};
 use fabkube_deploy::controller::RunEvent;
 use fabkube_deploy::{CopyProgress, DeployTarget, Message, Question, UserInterface};
 use fabkube_diagnostics::words::count;
-use fabkube_diagnostics::{Code, Problem, Stop, advice, command};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabkube_network::ChaincodeServer;
+use fabkube_project::store::Store;
 use fabkube_reconcile::Plan;
 use fabkube_reconcile::action::Step;
 use fabkube_reconcile::progress::Consent;
@@ -168,7 +169,15 @@ impl UserInterface for Terminal<'_> {
             }
             Message::Generated(project, additions) => {
                 report::list_additions(project, additions);
-                if !additions.keys.is_empty() {
+                let store = Store::open(&project.crypto_dir());
+                if let Ok(store) = store
+                    && fabkube_crypto::sealed_files(&store).is_ok_and(|files| !files.is_empty())
+                {
+                    let mut warnings = Problems::new();
+                    // A failure must not interrupt the deployment, and `check` reports it.
+                    let _ = fabkube_crypto::warn_of_unsealed_keys(&store, &mut warnings);
+                    self.show(Message::Warnings(&warnings));
+                } else if !additions.keys.is_empty() {
                     reporter.print_line(advice!(
                         "note: the new keys are not sealed yet, so git cannot restore them: run \
                          {}, and commit its files and `{}`",

@@ -54,6 +54,12 @@ fn a_mistake_in_one_environment_writes_nothing_in_the_other() {
     let before = project.tree("");
     assert_contains!(as_owner(&project, "generate").wrong().stderr, "staging: ");
     assert!(project.tree("") == before);
+
+    project.write(
+        "environments/staging/values.yaml",
+        "namespaces: {name: default}\n",
+    );
+    assert_contains!(as_owner(&project, "generate").wrong().stderr, "error[");
 }
 
 #[test]

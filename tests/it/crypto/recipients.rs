@@ -139,6 +139,11 @@ fn the_old_list_readmits_nobody() {
     let outdated = "--to owner.pub ssh.pub";
     assert_contains!(seal_for(&project, outdated).wrong().stderr, "was removed");
 
+    assert_contains!(
+        seal_for(&project, "--add owner.pub ssh.pub").wrong().stderr,
+        "was removed"
+    );
+
     let restored = clone(&project);
     restored.write(LIST, &old_list);
     assert_seals_nothing(&restored);
@@ -189,7 +194,10 @@ fn a_pull_request_with_its_own_cas_gains_no_existing_key() {
         assert_contains!(seal_for(&project, options).wrong().stderr, "FK1334");
     }
     as_owner(&project, "generate").wrong();
-    as_owner(&project, "crypto seal").wrong();
+    assert_lacks!(
+        as_owner(&project, "crypto seal").wrong().stderr,
+        "nobody has confirmed"
+    );
     assert!(
         keys_of(&project, "ci.txt")
             .iter()
@@ -392,4 +400,33 @@ fn diff_shows_recipients_and_deleted_sealed_keys() {
         diff(&after, &before),
         "- deleted sealed key: peerOrganizations/org1"
     );
+}
+
+#[test]
+#[ignore = "needs script"]
+fn no_question_offers_an_edited_list_for_new_cas_with_script() {
+    let project = team();
+    seal_for(&project, "--remove ssh.pub").ok();
+    project.replace(LIST, "removed ", "owner ");
+    let all_cas =
+        format!("{NEW_CA} --ca tlsca.org1.example.com --ca ca.example.com --ca tlsca.example.com");
+    assert_lacks!(answering(&project, &all_cas, "y").stdout, "Seal for them?");
+    assert!(keys_of(&project, "ssh").is_empty());
+}
+
+#[test]
+fn a_second_run_finishes_an_interrupted_removal() {
+    let old = team();
+    for (folder, options) in [("ca", "--merge"), ("users", "--remove ssh.pub")] {
+        let project = clone(&old);
+        seal_for(&project, "--remove ssh.pub").ok();
+        let prefix = format!("crypto-config/sealed/peerOrganizations/org1.example.com/{folder}");
+        for (path, bytes) in old.tree(&prefix) {
+            std::fs::write(project.join(&prefix).join(path), bytes).unwrap();
+        }
+        let listing = project.stdout("crypto list");
+        assert!(listing.contains("is unknown") || listing.contains("but others may unseal"));
+        seal_for(&project, options).ok();
+        assert!(keys_of(&project, "ssh").is_empty());
+    }
 }

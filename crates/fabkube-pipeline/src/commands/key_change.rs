@@ -60,6 +60,11 @@ impl<'a> KeyChange<'a> {
             |request, problems| {
                 let store = request.store;
                 unseal(store)?;
+                // New CAs cannot contradict an edited list, so the old ones must confirm it.
+                let consent = match self.consent {
+                    Consent::Ask(_) if fabkube_crypto::has_confirmed_list(store) => self.consent,
+                    _ => Consent::NotAsked,
+                };
                 let old_keys = fabkube_crypto::key_ids(store)?;
                 let outcome = fabkube_crypto::with_backup_proofs_updated(network, store, || {
                     change(request, problems)
@@ -74,7 +79,7 @@ impl<'a> KeyChange<'a> {
 
                 let generated = fabkube_crypto::keys_added_since(store, &old_keys)?;
                 if !generated.is_empty() {
-                    match fabkube_crypto::seal_new_keys(store, &generated, self.consent) {
+                    match fabkube_crypto::seal_new_keys(store, &generated, consent) {
                         // The change is made, and a warning below names the unsealed keys.
                         Ok(_) | Err(Stop::Refused(_)) => {}
                         Err(stop) => return Err(stop),

@@ -8,7 +8,7 @@ use crate::plan::PART_SIZE;
 use futures_util::TryStreamExt;
 use std::io::Read;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 /// A [`SHELL_SCRIPT`] on this machine.
 struct LocalShell {

@@ -170,6 +170,19 @@ impl RecipientList {
         }
     }
 
+    /// Whether this list has a recipient of `all` lists who can unseal more than in any of `own`.
+    pub(super) fn inherits_beyond(&self, all: &[Self], own: &[&Self]) -> bool {
+        self.0.values().any(|entry| {
+            let admits = |list: &Self| {
+                list.get(&entry.key)
+                    .is_some_and(|old| old.access <= entry.access)
+            };
+            entry.access != Access::Removed
+                && all.iter().any(admits)
+                && !own.iter().copied().any(admits)
+        })
+    }
+
     /// The lines without comments, which no conversion of line endings changes.
     fn text(&self) -> String {
         let lines: Vec<_> = self.entries().iter().map(ToString::to_string).collect();

@@ -14,8 +14,11 @@ mod unseal;
 
 pub use list::{Access, ListedRecipient, RecipientList};
 pub use review::{SealedFile, sealed_files, warn_if_undeployable};
-pub use seal::{Consent, SealCounts, key_ids, keys_added_since, reseal, seal, seal_new_keys};
-pub use trust::{check_list_fits_files, confirmed_lists};
+pub use seal::{
+    Consent, SealCounts, count_keys_of_other_lists, key_ids, keys_added_since, readmission_problem,
+    remove_outdated_files, reseal, seal, seal_new_keys,
+};
+pub use trust::{check_list_fits_files, confirmed_lists, has_confirmed_list, require_list};
 pub(crate) use unseal::can_unseal;
 pub use unseal::{
     UnsealCounts, is_admin_key, is_ca_key, set_identity_source, unseal, unseal_in_memory,
@@ -332,9 +335,16 @@ fn unsealed_keys_problem(store: &Store, key_paths: &BTreeSet<PathBuf>) -> Option
 
     let message = format!("{} not sealed yet", count(key_paths.len(), "private key"));
     let places = key_paths.iter().map(|path| store.place(path));
+    // The list counts only if the sealed keys of all CAs confirm it.
+    let needs_names = !trust::check_list_fits_files(store).is_ok_and(|list| list.is_some());
+    let options = if needs_names {
+        " --to KEY… [--deployer KEY…]"
+    } else {
+        ""
+    };
     let help = advice!(
         "on the machine that has these keys, run {}, and commit",
-        command::fabkube("crypto seal")
+        command::fabkube(format!("crypto seal{options}"))
     );
     Some(
         Problem::new(Code::UnsealedKeys, message)

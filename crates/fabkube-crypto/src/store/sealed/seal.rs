@@ -1,9 +1,9 @@
 //! Seals keys for a list of recipients. Each function has its own reason to trust that list.
 
 use super::encryption::{self, Confirmation, Recipient};
-use super::list::{Access, ListedRecipient, RecipientList};
-use super::trust::{confirming_cas, contradiction};
-use super::unseal::{decrypt_file, require_identities, unseal_in_memory};
+use super::list::{Access, ListedRecipient, RecipientList, merge_problem};
+use super::trust::{check_list_fits_files, confirming_cas, contradiction, missing_list_problem};
+use super::unseal::{decrypt_file, is_admin_key, require_identities, unseal_in_memory};
 use super::{
     SealedEntry, StoredKey, candidate_certificates, environment_suffix, header_line,
     list_sealed_entries, read_stored_keys, short_digest,
@@ -168,8 +168,10 @@ pub fn seal(
         let is_named = recipients.iter().any(|recipient| recipient.key == old.key);
         match (is_named, old.access) {
             (true, Access::Removed) => return Err(readmission_problem(store, old).into()),
-            (false, Access::Owner | Access::Deployer) => removed.push(old.clone()),
-            _ => {}
+            // The name in the file may be another recipient's.
+            (true, _) => continue,
+            (false, Access::Removed) => {}
+            (false, _) => removed.push(old.clone()),
         }
         list.set(&ListedRecipient {
             access: Access::Removed,
@@ -208,7 +210,8 @@ fn stale_key_paths(writer: &Writer<'_>, entries: &[SealedEntry]) -> BTreeSet<Pat
     stale_entries.map(|entry| entry.key_path.clone()).collect()
 }
 
-fn readmission_problem(store: &Store, recipient: &ListedRecipient) -> Problem {
+/// The problem that a list from the command line names a removed recipient.
+pub fn readmission_problem(store: &Store, recipient: &ListedRecipient) -> Problem {
     let message = format!("`{}` was removed from the recipients", recipient.name);
     let help = advice!(
         "your list may be outdated, so leave that key out; to admit it again, run {}",
@@ -223,18 +226,20 @@ fn readmission_problem(store: &Store, recipient: &ListedRecipient) -> Problem {
 }
 
 /// Gives all sealed keys the recipients of `list`, if their own files confirm one of `old_lists`.
-/// Fails, before it writes, if a key in use does not. Returns the number of keys.
+/// Fails, before it writes, if a key in use does not. A key that confirms only one of several lists
+/// needs `consent` to get the recipients of another. Returns the number of keys.
 pub fn reseal(
     store: &Store,
     old_lists: &[RecipientList],
     list: &RecipientList,
+    consent: Consent<'_>,
 ) -> Result<usize, Stop> {
     let identities = require_identities()?;
     let writer = Writer::new(store, list);
     let old_entries = list_sealed_entries(store)?;
     // An interrupted run has left some files for the new list.
-    let mut digests: BTreeSet<_> = old_lists.iter().map(RecipientList::digest).collect();
-    digests.insert(list.digest());
+    let lists = old_lists.iter().chain([list]);
+    let lists: BTreeMap<_, _> = lists.map(|list| (list.digest(), list)).collect();
 
     let opened: Vec<_> = old_entries
         .par_iter()
@@ -247,17 +252,20 @@ pub fn reseal(
         })
         .collect();
     let mut keys = BTreeMap::new();
+    let mut own_lists = BTreeMap::<_, Vec<&RecipientList>>::new();
     let mut unconfirmed = Vec::new();
     for (entry, key, claim) in opened {
         match (key?, claim?) {
-            (Ok(key), Some(claim)) if digests.contains(&claim.digest) => {
+            (Ok(key), Some(claim)) if lists.contains_key(&claim.digest) => {
                 // The file says whether deployers could open it, whatever its path has become.
                 let access = if claim.list.is_empty() {
                     Access::Deployer
                 } else {
                     Access::Owner
                 };
-                keys.insert((&entry.key_path, &entry.key_id), (key, access));
+                let id = (&entry.key_path, &entry.key_id);
+                keys.insert(id, (key, access));
+                own_lists.entry(id).or_default().push(lists[&claim.digest]);
             }
             _ => unconfirmed.push(entry),
         }
@@ -271,12 +279,66 @@ pub fn reseal(
         }
     }
 
+    own_lists.retain(|_, own| list.inherits_beyond(old_lists, own));
+    if !own_lists.is_empty() {
+        check_no_vouching_key(store, own_lists.keys().map(|(path, _)| *path))?;
+        match consent {
+            Consent::Ask(ask) => ask(list, own_lists.len())?,
+            Consent::NotAsked => return Err(merge_problem(store).into()),
+        }
+    }
+
     let keys: Vec<_> = keys.values().map(|(key, access)| (key, *access)).collect();
     writer.write(&keys)?;
     list.write(store)?;
     let sealed: Vec<_> = keys.iter().map(|(key, _)| *key).collect();
     writer.remove_superseded(&old_entries, &sealed)?;
     Ok(keys.len())
+}
+
+/// Fails if one of these keys, which confirm another list, is too valuable for a question. A pull
+/// request can make its own CAs confirm a list, but not these keys.
+fn check_no_vouching_key<'p>(
+    store: &Store,
+    mut paths: impl Iterator<Item = &'p PathBuf>,
+) -> Result<(), Stop> {
+    let is_vouching = |path: &&PathBuf| {
+        !layout::is_deployer_key(path) || is_admin_key(path) || path.ends_with(layout::BACKUP_KEY)
+    };
+    match paths.find(is_vouching) {
+        Some(path) => Err(contradiction(store, path, "was sealed for another list")),
+        None => Ok(()),
+    }
+}
+
+/// Removes the files for other lists whose keys also have one for `list`, as after an interrupted
+/// run.
+pub fn remove_outdated_files(store: &Store, list: &RecipientList) -> Result<(), Stop> {
+    let writer = Writer::new(store, list);
+    let entries = list_sealed_entries(store)?;
+    let (current, outdated): (Vec<_>, Vec<_>) =
+        entries.iter().partition(|entry| writer.is_for_list(entry));
+    let sealed: BTreeSet<_> = current
+        .iter()
+        .map(|entry| (&entry.key_path, &entry.key_id))
+        .collect();
+    for entry in outdated {
+        if sealed.contains(&(&entry.key_path, &entry.key_id)) {
+            store.remove(&entry.sealed_path())?;
+        }
+    }
+    Ok(())
+}
+
+/// The number of keys that have a file for another list than `list`.
+pub fn count_keys_of_other_lists(store: &Store, list: &RecipientList) -> Result<usize, Stop> {
+    let mut entries = Vec::new();
+    for entry in list_sealed_entries(store)? {
+        if entry.seals_current_key(store)? {
+            entries.push(entry);
+        }
+    }
+    Ok(stale_key_paths(&Writer::new(store, list), &entries).len())
 }
 
 /// Seals the keys that lack a file for the store's list, and returns their number. `generated` are
@@ -291,16 +353,20 @@ pub fn seal_new_keys(
         if old_entries.is_empty() || generated.is_empty() {
             return Ok(0);
         }
-        return Err(contradiction(store, &RecipientList::path(), "is missing"));
+        check_list_fits_files(store)?;
+        return Err(missing_list_problem().into());
     };
     let writer = Writer::new(store, &list);
+    let stale_paths = stale_key_paths(&writer, &old_entries);
     if matches!(consent, Consent::Ask(_)) {
-        let stale_paths = stale_key_paths(&writer, &old_entries);
         unseal_in_memory(store, &|path| stale_paths.contains(path))?;
     }
     let keys = read_stored_keys(store)?;
     let unsealed = writer.unsealed(&keys)?;
     if unsealed.is_empty() {
+        if !stale_paths.is_empty() && check_list_fits_files(store).is_ok() {
+            remove_outdated_files(store, &list)?;
+        }
         return Ok(0);
     }
 
@@ -310,6 +376,7 @@ pub fn seal_new_keys(
         entries_by_id.entry(&entry.key_id).or_default().push(entry);
     }
     let mut vouched = Vec::new();
+    let mut paths_of_other_lists = Vec::new();
     for &(key, access) in &unsealed {
         let is_vouched = if generated.contains(&key.path) {
             // Whoever could forge that CA's file could issue this certificate anyway.
@@ -320,10 +387,13 @@ pub fn seal_new_keys(
         };
         if is_vouched {
             vouched.push((key, access));
+        } else if entries_by_id.contains_key(&key.id) {
+            paths_of_other_lists.push(&key.path);
         }
     }
     let sealed = match consent {
         Consent::Ask(ask) if vouched.len() < unsealed.len() => {
+            check_no_vouching_key(store, paths_of_other_lists.into_iter())?;
             ask(&list, unsealed.len() - vouched.len())?;
             unsealed
         }

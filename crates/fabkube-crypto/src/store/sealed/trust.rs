@@ -126,40 +126,56 @@ fn opened_claims(store: &Store, ca: &SealedCa) -> Result<Vec<Confirmation>, Stop
     Ok(claims)
 }
 
-/// The lists that every CA confirms, which are two after a merge. Fails if there are none, or if
-/// the CAs disagree.
+/// The store's list. Fails if it has none, or if the sealed files of its CAs show another.
+pub fn require_list(store: &Store) -> Result<RecipientList, Stop> {
+    check_list_fits_files(store)?.ok_or_else(|| missing_list_problem().into())
+}
+
+pub(super) fn missing_list_problem() -> Problem {
+    let help = advice!(
+        "name all of them once: {}",
+        command::fabkube("crypto seal --to KEY… [--deployer KEY…]")
+    );
+    Problem::new(
+        Code::SealingFailed,
+        "this network has no list of recipients yet",
+    )
+    .help(help)
+}
+
+/// Whether the store has a list, and the sealed files of all its CAs confirm it.
+pub fn has_confirmed_list(store: &Store) -> bool {
+    require_list(store)
+        .and_then(|list| confirming_cas(store, &list, &BTreeSet::new()))
+        .is_ok()
+}
+
+/// The lists that the CAs confirm, which are two after a merge or an interrupted run.
 pub fn confirmed_lists(store: &Store) -> Result<Vec<RecipientList>, Stop> {
-    let mut agreed: Option<BTreeSet<String>> = None;
+    let mut texts = BTreeSet::new();
     for ca in sealed_cas(store, &BTreeSet::new())? {
         let claims = opened_claims(store, &ca)?;
-        let lists: BTreeSet<_> = claims.into_iter().map(|claim| claim.list).collect();
         // A file that does not open may have the removal of this identity.
-        if lists.is_empty() || lists.len() < ca.entries.len() {
+        if claims.is_empty() || claims.len() < ca.entries.len() {
             return Err(contradiction(
                 store,
                 &ca.dir,
                 "does not open with your identity",
             ));
         }
-        if *agreed.get_or_insert_with(|| lists.clone()) != lists {
-            return Err(contradiction(
-                store,
-                &ca.dir,
-                "was sealed for other lists than the other CAs",
-            ));
-        }
+        texts.extend(claims.into_iter().map(|claim| claim.list));
     }
-    match agreed {
-        Some(lists) => Ok(lists
-            .iter()
-            .map(|text| RecipientList::parse(text))
-            .collect()),
-        None => Err(contradiction(
+    if texts.is_empty() {
+        return Err(contradiction(
             store,
             Path::new(layout::SEALED_DIR),
             "has no key of a CA",
-        )),
+        ));
     }
+    Ok(texts
+        .iter()
+        .map(|text| RecipientList::parse(text))
+        .collect())
 }
 
 /// The problem that a key speaks against the list. The help must not repeat the list, which may be
