@@ -1,6 +1,10 @@
 //! `cargo bench --bench plan` measures how the time of `plan` grows with the number of peers, for a
 //! new network and for one whose nodes all have to restart.
 
+#![allow(
+    clippy::disallowed_methods,
+    reason = "a benchmark starts programs directly"
+)]
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 mod shared;

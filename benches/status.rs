@@ -3,6 +3,10 @@
 //! channels and heights, which is only a part of what `status` asks. It also measures `plan` and
 //! `chaincode approvals`.
 
+#![allow(
+    clippy::disallowed_methods,
+    reason = "a benchmark starts programs directly"
+)]
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 mod shared;

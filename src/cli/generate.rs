@@ -39,8 +39,32 @@ struct Pending {
     edit_notes: Vec<Problem>,
 }
 
+/// Whether a run is the last one of its command.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extent {
+    /// Only keys and blocks, which must exist before they are sealed for the first time.
+    Stores,
+    Everything,
+}
+
 impl Args {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
+        if self.generate(project_args, Extent::Everything)? {
+            let step = advice!(
+                "commit all changes; {} shows what they do",
+                command::fabkube("diff")
+            );
+            project_args.reporter.print_next_steps(&[step]);
+        }
+        Ok(())
+    }
+
+    /// Returns whether anything has changed.
+    pub(super) fn generate(
+        &self,
+        project_args: &ProjectArgs,
+        extent: Extent,
+    ) -> anyhow::Result<bool> {
         let (mut all, stale_dirs) = project_args.run_and_report(|problems| {
             problems.guard_deployment();
             let footprints = Footprints::default();
@@ -54,16 +78,18 @@ impl Args {
                 }
             }
             problems.stop_on_errors()?;
+            if extent == Extent::Stores {
+                // The last run repeats the warnings.
+                problems.retain(|_| false);
+            }
             Ok((all, stale_dirs(project_args)?))
         })?;
         if self.check {
             let dirs = all
                 .iter()
                 .map(|(_, pending)| (&*pending.manifests, &pending.dir));
-            return compare(
-                dirs.chain(stale_dirs.iter().map(|dir| (&[][..], dir))),
-                project_args,
-            );
+            let stale_dirs = stale_dirs.iter().map(|dir| (&[][..], dir));
+            return compare(dirs.chain(stale_dirs), project_args).map(|()| false);
         }
 
         // Nobody is asked before all environments have passed their checks.
@@ -81,22 +107,16 @@ impl Args {
             environments::run_for_each(project_args, problems, |project, problems| {
                 pending
                     .next()
-                    .map_or(Ok(false), |pending| pending.save(project, problems))
+                    .map_or(Ok(false), |pending| pending.save(project, extent, problems))
             })
         })?;
         let mut has_changed = changes.iter().any(|(_, has_changed)| *has_changed);
         for dir in &stale_dirs {
-            has_changed |= output::write(&[], dir, SecretsMode::Redact)?.has_changed;
+            has_changed |= output::compare_whole_dir(&[], dir, SecretsMode::Redact)?.file_count > 0;
+            output::write(&[], dir, SecretsMode::Redact)?;
         }
 
-        if has_changed {
-            let step = advice!(
-                "commit all changes; {} shows what they do",
-                command::fabkube("diff")
-            );
-            project_args.reporter.print_next_steps(&[step]);
-        }
-        Ok(())
+        Ok(has_changed)
     }
 
     fn build(
@@ -195,7 +215,12 @@ impl Pending {
     }
 
     /// Writes everything, and returns whether anything has changed.
-    fn save(self, project: &Project, problems: &mut Problems) -> Result<bool, Stop> {
+    fn save(
+        self,
+        project: &Project,
+        extent: Extent,
+        problems: &mut Problems,
+    ) -> Result<bool, Stop> {
         problems.set_allowed_by_values(fabkube_project::allowed_codes(project));
         let saved = self.stores.save(problems)?;
         report::list_additions(project, &saved.additions);
@@ -203,6 +228,9 @@ impl Pending {
             problems.extend(self.edit_notes);
         }
 
+        if extent == Extent::Stores {
+            return Ok(false);
+        }
         let written = output::write(&self.manifests, &self.dir, SecretsMode::Redact)?;
         report::line(format!(
             "wrote {} to `{}`",
@@ -215,6 +243,16 @@ impl Pending {
             || !additions.is_empty()
             || additions.sealed_keys > 0)
     }
+}
+
+/// Removes the manifests of a network that has moved to an environment.
+pub(super) fn remove_manifests_of_project(project: &Project) -> Result<(), Stop> {
+    let dir = output::open(&project.user_path(project.shared_path(MANIFESTS_DIR)))?;
+    // Manifests to deploy are not ours to delete.
+    if !dir.exists("kustomization.yaml".as_ref())? {
+        output::write(&[], &dir, SecretsMode::Redact)?;
+    }
+    Ok(())
 }
 
 /// The folders in `manifests` that belong to no environment, although the project has some.

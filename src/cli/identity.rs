@@ -1,7 +1,7 @@
 //! The user's private key for sealed keys, and the question before keys are sealed for a list.
 
 use super::terminal;
-use fabkube_crypto::{Access, Identities, RecipientList};
+use fabkube_crypto::{Access, Identities, ListedRecipient, RecipientList};
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Problem, Stop, advice, command};
 use fabkube_fs::process::IDENTITY_VARIABLE;
@@ -75,20 +75,9 @@ pub(super) fn confirm_recipients(
     key_count: usize,
 ) -> Result<(), Stop> {
     let keys = count(key_count, "key");
-    if terminal::is_interactive() {
-        let mut question = format!(
-            "{keys} in `{}` can only be sealed if you confirm these recipients:\n",
-            project.crypto_dir().display()
-        );
-        for entry in list.entries() {
-            if entry.access != Access::Removed {
-                let _ = writeln!(question, "  {entry}");
-            }
-        }
-        let answer = terminal::ask(&format!("{question}Seal for them? [y/N] "));
-        if answer.is_ok_and(|answer| matches!(&*answer.to_lowercase(), "y" | "yes")) {
-            return Ok(());
-        }
+    let subject = format!("{keys} in `{}`", project.crypto_dir().display());
+    if agrees_to_recipients(&subject, list.entries().into_iter()) {
+        return Ok(());
     }
     let message = format!("nobody has confirmed the recipients of {keys}");
     let help = advice!(
@@ -99,4 +88,18 @@ pub(super) fn confirm_recipients(
     Err(Problem::new(Code::UnconfirmedRecipients, message)
         .help(help)
         .into())
+}
+
+/// Whether a person in a terminal agrees that these recipients get the keys that `subject` names.
+pub(super) fn agrees_to_recipients<'a>(
+    subject: &str,
+    recipients: impl Iterator<Item = &'a ListedRecipient>,
+) -> bool {
+    let mut question = format!("{subject} can only be sealed if you confirm these recipients:\n");
+    for entry in recipients.filter(|entry| entry.access != Access::Removed) {
+        let _ = writeln!(question, "  {entry}");
+    }
+    terminal::is_interactive()
+        && terminal::ask(&format!("{question}Seal for them? [y/N] "))
+            .is_ok_and(|answer| matches!(&*answer.to_lowercase(), "y" | "yes"))
 }

@@ -12,6 +12,7 @@ mod cluster_args;
 mod completions;
 mod crypto;
 mod duration;
+mod env;
 mod environments;
 mod explain;
 mod export;
@@ -31,6 +32,7 @@ mod live;
 mod log;
 mod message_args;
 mod output;
+mod pipeline;
 mod profile;
 mod progress;
 mod project_args;
@@ -116,6 +118,20 @@ enum Command {
     /// any. New keys in a sealed project need your identity in `FABKUBE_IDENTITY`.
     #[command(after_help = "Examples:\n  fabkube generate\n  fabkube generate --check")]
     Generate(generate::Args),
+    /// Add an environment, such as staging or production
+    #[command(
+        subcommand,
+        after_help = "Examples:\n  fabkube env add staging --move\n  fabkube env add prod"
+    )]
+    Env(env::Command),
+    /// Write or update a pipeline that checks and deploys each change
+    ///
+    /// Pins this version of fabkube, creates CI's keys outside the repository, seals the network's
+    /// keys, and prints what to set on the service. It never overwrites your edits.
+    #[command(after_help = "Examples:\n  \
+                            fabkube ci github staging prod --to ~/.ssh/id_ed25519.pub --source https://github.com/OWNER/fabkube\n  \
+                            fabkube ci")]
+    Ci(pipeline::Args),
     /// Check the project for problems without writing anything
     #[command(after_help = "Examples:\n  fabkube check\n  fabkube check --deny-warnings")]
     Check(check::Args),
@@ -284,6 +300,8 @@ impl Command {
             self,
             Self::Init(_)
                 | Self::Generate(_)
+                | Self::Env(_)
+                | Self::Ci(_)
                 | Self::Check(_)
                 | Self::Diff(_)
                 | Self::Explain(_)
@@ -377,6 +395,8 @@ fn run_command(command: Command, project_args: &ProjectArgs) -> anyhow::Result<(
         Command::Destroy(args) => args.run(project_args),
         Command::Render(args) => args.run(project_args),
         Command::Generate(args) => args.run(project_args),
+        Command::Env(command) => command.run(project_args),
+        Command::Ci(args) => args.run(project_args),
         Command::Check(args) => args.run(project_args),
         Command::Diff(args) => args.run(project_args),
         Command::Status(args) => args.run(project_args),

@@ -273,7 +273,8 @@ impl ProjectArgs {
         }
     }
 
-    fn project_for_environment(&self, environment: Option<String>) -> Project {
+    /// The project that the options select, but with this environment.
+    pub(super) fn project_for_environment(&self, environment: Option<String>) -> Project {
         let mut set_options = Vec::new();
         for (kind, texts) in [
             (SetKind::Typed, &self.set),

@@ -1,12 +1,12 @@
-//! Runs the commands of the GitLab pipeline in docs/getting-started/ci.md, and promotes a
-//! chaincode's image.
+//! Plays the pipeline for GitLab: it promotes a chaincode's image, and removes a peer.
 
+use crate::host::Host;
 use crate::page::{Action, Step};
 use crate::pages::outline::ci;
-use crate::process::within;
-use crate::project::{Project, open_terminal, sh};
+use crate::process::{program, within};
+use crate::project::Project;
 use indoc::formatdoc;
-use std::fs;
+use std::collections::BTreeMap;
 
 /// The namespaces of staging and production.
 const NAMESPACES: [&str; 2] = ["e2e-gitlab-fabric", "e2e-gitlab-prod"];
@@ -15,10 +15,13 @@ pub fn pipeline_promotes_an_image() {
     let mut project = Project::new("gitlab", &NAMESPACES.join(" "));
     crate::images::assets();
     let [change] = &ci::CHANGE.steps().map(adapt);
-    let [edit_staging, edit_prod] = &ci::PROMOTE.steps().map(adapt);
+    let promote = |name| {
+        let values = r#"network: {chaincodes: {assets: {image: "assets:2.0"}}}"#;
+        format!("echo '{values}' >>environments/{name}/values.yaml")
+    };
 
     project.sh(
-        "fabkube init e2e-gitlab --org Org1 --peers 1 --orderers 1 --database leveldb \
+        "fabkube init e2e-gitlab --org Org1 --peers 2 --orderers 1 --database leveldb \
          --chaincode assets=assets:1.0",
     );
     project.sh("cd e2e-gitlab; git init --initial-branch main");
@@ -27,33 +30,45 @@ pub fn pipeline_promotes_an_image() {
     }
 
     // Staging already runs 1.0, and this first pipeline creates production.
-    project.follow_verbatim(edit_staging);
+    let host = host_for(&mut project);
+    project.sh(&promote("staging"));
     project.follow_verbatim(change);
-    merge(&mut project);
+    merge(&mut project, &host);
     assert_eq!(deployed_tags(&project), ["2.0", "1.0"]);
     project.sh("fabkube chaincode invoke -e prod assets Create car1 Ada");
 
-    project.follow_verbatim(edit_prod);
+    project.sh(&promote("prod"));
     project.follow_verbatim(change);
-    merge(&mut project);
+    merge(&mut project, &host);
     assert_eq!(deployed_tags(&project), ["2.0", "2.0"]);
     within(60, || {
         project.stdout("fabkube chaincode query -e prod assets Read car1 | grep Ada")
     });
 
-    // Somebody retries the job of the previous commit, which has the old image.
-    let failure = run_job(&project, "prod", "HEAD~").unwrap_err();
-    assert!(failure.starts_with("git ls-remote"), "{failure}");
-
-    project.sh("git diff --quiet deployed-prod HEAD");
+    project.replace("crypto-config.yaml", "Count: 2", "Count: 1");
+    project.follow_verbatim(change);
+    push(&mut project, &host);
+    let log = host.run("deploy-prod", "main", "").unwrap_err();
+    let digest = &log
+        .split_once("digest of the destructive steps: ")
+        .expect(&log)
+        .1[..12];
+    let log = host.run("deploy-prod", "main", "000000000000").unwrap_err();
+    assert!(
+        log.contains("not the ones that you have confirmed"),
+        "{log}"
+    );
+    let has_peer = "kubectl -n e2e-gitlab-prod get statefulset org1-peer1";
+    project.sh(has_peer);
+    let log = host.run("deploy-prod", "main", digest).unwrap();
+    assert!(!log.contains("closing-prod"), "{log}");
+    project.try_sh(has_peer).unwrap_err();
 }
 
-/// Gives a step of the page this test's namespaces and images.
+/// Gives a step of the page this test's service.
 fn adapt(mut step: Step) -> Step {
     if let Action::Run { script, .. } = &mut step.action {
-        *script = script
-            .replace("name: trade", "name: e2e-gitlab")
-            .replace("registry.example.com/", "");
+        *script = script.replace("ci github", "ci gitlab");
     }
     step
 }
@@ -71,49 +86,44 @@ fn deployed_tags(project: &Project) -> [String; 2] {
     })
 }
 
-/// Commits everything, and runs the jobs of the default branch.
-fn merge(project: &mut Project) {
-    project.sh("git add --all; git -c user.name=Ada -c user.email=ada@example.com commit -m Edit");
-    for name in ["check", "staging", "prod"] {
-        if let Err(failure) = run_job(project, name, "HEAD") {
-            panic!("the job `{name}` failed: {failure}");
-        }
+/// A service with an empty repository, whose secrets have the project's cluster.
+pub fn host_for(project: &mut Project) -> Host {
+    let folder = project.folder.join("host");
+    project.sh(&format!(
+        "git init --bare '{}/origin.git'",
+        folder.display()
+    ));
+    let value = |script: &str| project.stdout(script).unwrap().trim().to_owned();
+    // The stand-in for Docker needs the variables of the test.
+    let mut variables: BTreeMap<_, _> = std::env::vars()
+        .filter(|(name, _)| name != "KUBECONFIG")
+        .collect();
+    for name in ["PATH", "GOCACHE", "GOMODCACHE", "GOENV"] {
+        variables.insert(name.into(), value(&format!("echo \"${{{name}:-}}\"")));
+    }
+    Host {
+        folder,
+        program: program(),
+        home: value("echo ~").into(),
+        secrets: [("KUBECONFIG_BASE64".into(), value("base64 <$KUBECONFIG"))].into(),
+        variables,
     }
 }
 
-/// Runs a job in a new clone, which gets keys and a cluster only if the job has an environment.
-/// Returns the command that fails, followed by its output.
-fn run_job(project: &Project, name: &str, commit: &str) -> Result<(), String> {
-    let text = fs::read_to_string(project.dir().join(".gitlab-ci.yml")).unwrap();
-    let pipeline: serde_yaml::Value = serde_yaml::from_str(&text).unwrap();
-    let job = &pipeline[name];
+fn push(project: &mut Project, host: &Host) {
+    let origin = host.folder.join("origin.git");
+    project.sh(&format!(
+        "git add --all; git commit -m Edit; git push '{}' HEAD:main",
+        origin.display()
+    ));
+}
 
-    let clone = project.folder.join(name);
-    fs::remove_dir_all(&clone).ok();
-    let mut runner = open_terminal(&clone);
-    let repository = project.dir().display();
-    let checkout = formatdoc! {"
-        git clone '{repository}' .
-        git checkout --detach {commit}
-        CI=true CI_REPOSITORY_URL='{repository}' CI_DEFAULT_BRANCH=main
-        CI_COMMIT_SHA=$(git rev-parse HEAD) KUBECONFIG=none
-    "};
-    sh(&mut runner, &checkout);
-
-    if let Some(environment) = job["environment"].as_str() {
-        let print_variables = formatdoc! {"
-            CI_ENVIRONMENT_NAME={environment} IDENTITY_FILE=~/trade-keys/{environment}
-            declare -p CI_ENVIRONMENT_NAME IDENTITY_FILE KUBECONFIG
-        "};
-        sh(&mut runner, &project.stdout(&print_variables).unwrap());
+/// Commits everything, and runs the jobs of the default branch.
+pub fn merge(project: &mut Project, host: &Host) {
+    push(project, host);
+    for job in ["check", "deploy-staging", "deploy-prod"] {
+        if let Err(log) = host.run(job, "main", "") {
+            panic!("the job `{job}` failed:\n{log}");
+        }
     }
-
-    // `before_script` only downloads fabkube, which tests/it/git/ci.rs tries.
-    for command in job["script"].as_sequence().unwrap() {
-        let command = command.as_str().unwrap();
-        runner
-            .run(command)
-            .map_err(|output| format!("{command}\n{output}"))?;
-    }
-    Ok(())
 }

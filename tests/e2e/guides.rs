@@ -1,14 +1,11 @@
 //! Follows the README and the three guides as they are written.
 
+use crate::gitlab::{host_for, merge};
 use crate::pages::outline::{CHANGES, README, TUTORIAL, ci};
 use crate::pages::sections::{Walkthrough, runs_the_pipe};
 use crate::process::{REPOSITORY, within};
-use crate::project::{Project, open_terminal, sh};
+use crate::project::Project;
 use serde_json::{Value, json};
-use std::fs;
-use std::time::Instant;
-
-const WORKFLOW: &str = ".github/workflows/fabric.yml";
 
 pub fn readme() {
     let mut project = Project::new("readme", "demo-fabric");
@@ -57,25 +54,25 @@ pub fn first_network_changes_and_ci() {
 fn ci(project: &mut Project) {
     let [change] = &ci::CHANGE.steps();
     let [destroy, start_again] = &ci::START_AGAIN.steps();
-    project.terminal.stand_in("cargo", "");
     project.sh("fabkube chaincode invoke assets Create car1 Ada");
     for step in &ci::CHANGE.earlier_steps() {
         project.follow_verbatim(step);
     }
-    project.push();
+    let host = host_for(project);
+    merge(project, &host);
     assert!(project.has_car("-e staging"));
     project.sh("fabkube chaincode invoke -e prod assets Create car1 Ada");
 
     project.sh(r#"sed -i 's/version: "1.0"/version: "1.3"/' network.yaml"#);
     project.follow_verbatim(change);
-    project.push();
+    merge(project, &host);
     for environment in ["-e staging", "-e prod"] {
         assert_eq!(project.state(environment)[2], "1.3");
     }
 
     project.follow_verbatim(destroy);
     project.follow_verbatim(start_again);
-    project.push();
+    merge(project, &host);
     assert!(!project.has_car("-e staging"));
     assert!(project.has_car("-e prod"));
 }
@@ -114,62 +111,5 @@ impl Project {
             Err(answer) if answer.contains("car1 does not exist") => Ok(false),
             answer => answer.map(|_| true),
         })
-    }
-
-    /// Commits everything, and runs the jobs of the workflow in their written order.
-    fn push(&mut self) {
-        self.sh("git add --all; git -c user.name=Ada -c user.email=ada@example.com commit --allow-empty -m Edit");
-        let text = fs::read_to_string(self.terminal.dir.join(WORKFLOW)).unwrap();
-        let workflow: serde_yaml::Value = serde_yaml::from_str(&text).unwrap();
-        for (name, job) in workflow["jobs"].as_mapping().unwrap() {
-            // tests/it/git/renewal.rs runs the scheduled job.
-            if name.as_str() != Some("renewal") {
-                self.run_job(name.as_str().unwrap(), job);
-            }
-        }
-    }
-
-    /// Runs the `run` steps in a new clone, which has no keys and no cluster without the secrets.
-    fn run_job(&mut self, name: &str, job: &serde_yaml::Value) {
-        let start = Instant::now();
-        let clone = self.folder.join(name);
-        fs::remove_dir_all(&clone).ok();
-        let mut runner = open_terminal(&clone);
-        let checkout = format!(
-            "git clone '{}' .
-            KUBECONFIG=~/.kube/config CI=true
-            GITHUB_BASE_REF=main GITHUB_STEP_SUMMARY=/dev/null
-            GITHUB_JOB={name} GITHUB_REF=refs/heads/main GITHUB_SHA=$(git rev-parse HEAD)",
-            self.terminal.dir.display()
-        );
-        sh(&mut runner, &checkout);
-
-        for step in job["steps"].as_sequence().unwrap() {
-            let Some(script) = step["run"].as_str() else {
-                continue;
-            };
-            // tests/it/git/ci.rs tries the download.
-            if step["name"] == "Install fabkube" {
-                continue;
-            }
-            let mut variables = String::new();
-            for (variable, value) in step["env"].as_mapping().into_iter().flatten() {
-                let file = self.file_with(value.as_str().unwrap(), job["environment"].as_str());
-                variables += &format!("{}=$(cat '{}')\n", variable.as_str().unwrap(), file.trim());
-            }
-            sh(&mut runner, &format!("({variables}{script}\n)"));
-        }
-        eprintln!("{WORKFLOW}: {name} done after {:.0?}", start.elapsed());
-    }
-
-    /// The file with the value of an expression. As on GitHub, a value that is not set is empty.
-    fn file_with(&mut self, expression: &str, environment: Option<&str>) -> String {
-        match (expression, environment) {
-            ("${{ secrets.KUBECONFIG }}", Some(_)) => self.sh("echo \"$KUBECONFIG\""),
-            ("${{ secrets.FABKUBE_IDENTITY }}", Some(name)) => {
-                self.sh(&format!("echo ~/trade-keys/{name}"))
-            }
-            _ => "/dev/null".into(),
-        }
     }
 }

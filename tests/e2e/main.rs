@@ -16,6 +16,8 @@
 
 mod client;
 mod files;
+#[path = "../it/git/host.rs"]
+mod host;
 mod images;
 mod needs;
 mod members;

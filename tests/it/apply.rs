@@ -94,6 +94,15 @@ fn expect(ran: &str, code: char, text: &str) {
 const CLOSED: &str = "127.0.0.1:1";
 
 #[test]
+fn a_server_without_a_scheme_is_refused() {
+    let project = Project::sample_with_stores();
+    let mut command = command_in(&project, CLOSED, "{}");
+    project.replace("kubeconfig", "http://", "");
+    let ran = crate::support::Ran::new(command.arg("status").output().unwrap());
+    assert_contains!(ran.stderr, "must begin with `https://`");
+}
+
+#[test]
 fn status_explains_why_no_network_is_found() {
     let status = |server: &str| run(server, "{}", "status");
     expect(&status(CLOSED), '2', "cannot reach the cluster");

@@ -97,6 +97,7 @@ fn org_public(org: &Org, dir: &Path) -> OrgCerts {
     OrgCerts {
         revocations: Revocations::default(),
         revoked_nodes: Vec::new(),
+        revoked_certs: Vec::new(),
         retired_cas: Vec::new(),
         msp,
         ca: parsed(Path::new(&format!("ca/ca.{}-cert.pem", org.domain))),

@@ -50,7 +50,7 @@ pub use store::sealed::backup_key::{
     BackupKey, backup_key, backup_recipient, generate_backup_key, resolve_backup_proofs,
     trust_backup_key, with_backup_proofs_updated,
 };
-pub use store::sealed::encryption::{Identities, Recipient};
+pub use store::sealed::encryption::{Identities, Recipient, generate_identity};
 pub use store::sealed::{
     Access, Consent, ListedRecipient, RecipientList, SealCounts, SealedFile, UnsealCounts,
     check_list_fits_files, confirmed_lists, count_keys_of_other_lists, has_confirmed_list,

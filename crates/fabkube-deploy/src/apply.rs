@@ -325,6 +325,16 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             options.pin_blocks()?;
         }
 
+        // No later run can learn these two again, so even a frozen one saves them.
+        if let Some(removed) = options
+            .removed_orderers
+            .as_ref()
+            .filter(|_| options.is_frozen)
+        {
+            discarding_warnings(|problems| {
+                fabkube_pipeline::save_removed_orderers(&options.project, removed, problems)
+            })?;
+        }
         if let Some(ca_rotations) = &options.ca_rotations {
             discarding_warnings(|problems| {
                 fabkube_pipeline::save_ca_rotations(&options.project, ca_rotations, problems)

@@ -90,8 +90,7 @@ impl DeployTarget {
             "the network has an orderer that `{}` does not know, as after a `git revert`",
             lock_file.display()
         );
-        let can_save_lock = self.live.scope().applies_manifests() && !self.options.is_frozen;
-        let help = if can_save_lock {
+        let help = if self.live.scope().applies_manifests() {
             "commit that file after `apply` has added the orderer to it".into()
         } else {
             advice!(

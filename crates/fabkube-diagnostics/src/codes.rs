@@ -521,6 +521,9 @@ codes! {
     FK1333 Error RenamedNetwork {OnlyDeployments, AllowableOnce}
     FK1334 Error UnconfirmedRecipients
     FK1335 Error OutdatedLockFile
+    FK1336 Error InvalidPipeline
+    FK1337 Error EditedPipeline
+    FK1338 Warning PipelineWithoutRenewal
 }
 
 impl Code {

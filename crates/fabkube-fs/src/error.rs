@@ -122,6 +122,10 @@ pub(crate) fn check_no_merge_conflict(path: &Path, bytes: &[u8]) -> Result<()> {
     let Some(MergeConflict { line, .. }) = MergeConflict::find(bytes) else {
         return Ok(());
     };
+    // The readers of these two files join both sides, or say how to.
+    if path.ends_with("backup.pub") || path.ends_with("sealed/recipients") {
+        return Ok(());
+    }
     match path.extension().and_then(|extension| extension.to_str()) {
         Some("pem" | "crt" | "cer" | "crl" | "pub" | "json" | "j2" | "sh") => {}
         Some("age") => return Ok(()),

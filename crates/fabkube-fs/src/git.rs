@@ -246,6 +246,30 @@ impl Dir {
         text.lines().next().map(str::to_owned)
     }
 
+    /// The branch that the remote `origin` names as its default, or else `master` if the repository
+    /// has only that of the two usual ones, or else `main`.
+    pub fn default_branch(&self) -> String {
+        let answer = |arguments: &[&str]| run_git(self.work_tree()?, arguments, &[]).ok();
+        let remote_head = answer(&["symbolic-ref", "--short", "refs/remotes/origin/HEAD"]);
+        if let Some(name) = remote_head
+            .as_deref()
+            .and_then(|name| name.strip_prefix("origin/"))
+        {
+            return name.trim().to_owned();
+        }
+        let current = answer(&["symbolic-ref", "--short", "HEAD"]).unwrap_or_default();
+        let has = |name: &str| {
+            current.trim() == name
+                || answer(&["show-ref", "--verify", &format!("refs/heads/{name}")]).is_some()
+        };
+        if has("master") && !has("main") {
+            "master"
+        } else {
+            "main"
+        }
+        .to_owned()
+    }
+
     /// Makes this clone ignore files that match `patterns` anywhere below this folder, by adding
     /// rules to `.git/info/exclude`. Does nothing outside of a work tree.
     pub fn add_git_excludes(&self, patterns: &[&str]) -> Result<()> {

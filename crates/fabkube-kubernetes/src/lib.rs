@@ -524,6 +524,13 @@ async fn config_for_context(kubeconfig: Kubeconfig, context: &str) -> Result<Con
         .await
         .map_err(no_config_error)?;
 
+    // The client would panic.
+    if config.cluster_url.scheme().is_none() {
+        return Err(Error::NoConfig(
+            "the cluster's `server` must begin with `https://`".to_owned(),
+        ));
+    }
+
     let read_env = |name: &str| env::var(name).ok();
     config.proxy_url = proxy::choose_proxy(&config.cluster_url, configured_proxy, read_env)?;
     Ok(config)

@@ -48,11 +48,12 @@ pub fn names(project_dir: &Path) -> Result<Vec<String>, Stop> {
     Ok(names)
 }
 
-fn check_name(name: &str, environments_path: &Path) -> Result<(), Stop> {
+/// Fails if `name` cannot be the name of a folder in `environments_path`.
+pub fn check_name(name: &str, environments_path: &Path) -> Result<(), Stop> {
     let has_valid_characters = name
         .chars()
         .all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
-    if has_valid_characters && !name.starts_with('-') {
+    if has_valid_characters && !name.is_empty() && !name.starts_with(['-', '.']) {
         return Ok(());
     }
 
@@ -140,7 +141,7 @@ pub fn select(dir: &Path, requested_name: Option<&str>) -> Result<Vec<String>, S
     if !environment_names.iter().any(|name| name == requested_name) {
         let values_file = project.shared_path(ENVIRONMENTS).join("NAME/values.yaml");
         let how_to_add = format!(
-            "to add one, write `{}` (`fabkube explain environments`)",
+            "to add one, write `{}`, or run `fabkube env add NAME`",
             values_file.display()
         );
         let help = if environment_names.is_empty() {
@@ -177,6 +178,25 @@ pub fn select_one(dir: &Path, requested_name: Option<&str>) -> Result<Option<Str
 
 fn format_environment_options(names: &[String]) -> String {
     format!("`-e {}`", names.join("` or `-e "))
+}
+
+/// The generated files and folders of a project without environments that exist, relative to its
+/// folder, each with the name that it has in an environment.
+pub fn network_paths(project: &Project) -> Vec<(PathBuf, &'static str)> {
+    let mut paths = Vec::new();
+    for name in PER_ENVIRONMENT_PATHS {
+        let path = match name {
+            "crypto-config" => project.crypto_dir().to_path_buf(),
+            _ => project.shared_path(name),
+        };
+        if path.exists() {
+            paths.push((
+                path.strip_prefix(&project.dir).unwrap_or(&path).to_owned(),
+                name,
+            ));
+        }
+    }
+    paths
 }
 
 /// Fails if a project with environments still has keys or a lock file in its own folder. An

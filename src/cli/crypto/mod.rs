@@ -4,7 +4,7 @@ mod list;
 mod renew;
 mod restore;
 mod revoke;
-mod seal;
+pub(super) mod seal;
 mod unseal;
 mod verify;
 

@@ -3,7 +3,7 @@
 use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
-use crate::cli::{environments, identity, report};
+use crate::cli::{environments, identity, pipeline, report};
 use fabkube_crypto::{Access, Consent, ListedRecipient, RecipientList, SealCounts, require_list};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::command::shell_quoted_path;
@@ -166,10 +166,13 @@ impl EditArgs {
         })?;
 
         let mut next_steps = Vec::new();
+        let mut ci_names = BTreeSet::new();
         for (project, mut resealed) in all {
             resealed.store.commit()?;
             let mut entries = resealed.list.entries();
             entries.retain(|entry| entry.access != Access::Removed);
+            let names = entries.iter().map(|entry| entry.name.clone());
+            ci_names.extend(names.filter(|name| name.starts_with(pipeline::RECIPIENT_PREFIX)));
             report::line(format!(
                 "{}sealed {} for {}",
                 environments::prefix(&project),
@@ -182,7 +185,29 @@ impl EditArgs {
                 next_steps.push(reporter.format_advice(&steps).into());
             }
         }
-        next_steps.insert(0, advice!("commit the result"));
+        // Whoever has run `fabkube ci` has seen CI's keys, which must not open the new CAs.
+        let mut first_steps = Vec::new();
+        if !next_steps.is_empty() && !ci_names.is_empty() {
+            first_steps.push(advice!(
+                "if they have run `fabkube ci`, or have seen its keys, first run {}",
+                command::fabkube(format!(
+                    "crypto seal --remove {}",
+                    Vec::from_iter(ci_names).join(" ")
+                ))
+            ));
+        }
+        if !next_steps.is_empty() && pipeline::exists(&project_args.project())? {
+            first_steps.push(advice!(
+                "run {}, which replaces each removed key of CI",
+                command::fabkube("ci").without_user_option("-e")
+            ));
+        }
+        first_steps.push(if next_steps.is_empty() {
+            advice!("commit the result")
+        } else {
+            advice!("delete and revoke their users, and merge the result")
+        });
+        next_steps.splice(..0, first_steps);
         project_args.reporter.print_next_steps(&next_steps);
         Ok(())
     }
@@ -307,7 +332,7 @@ fn steps_after_removal(
     let dir = project.crypto_dir();
     Ok(advice!(
         "{} can still open older commits, so replace all keys (`fabkube explain access`):\n  \
-         {}\n  `mv {} {} FOLDER`, a folder outside the project, for older backups\n  {}\n  {}\n  {}",
+         {}\n  `mv {} {} FOLDER`, a new folder outside the project, for older backups\n  {}\n  {}\n  {}",
         names(removed),
         command::fabkube(format!("crypto renew --new-key{options}")),
         shell_quoted_path(dir.join("backup.key").display()),

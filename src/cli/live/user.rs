@@ -30,6 +30,8 @@ pub(super) struct Terminal<'a> {
     /// `--allow-destructive`: accept the steps that a plan, a repair or a proposal marks as
     /// destructive.
     pub allow_destructive: bool,
+    /// `--confirm`: accept the destructive steps that have this digest.
+    pub confirmed_digest: Option<&'a str>,
     /// `--timeout`: how long the command waits for the network before it gives up.
     pub timeout: Duration,
 }
@@ -69,6 +71,7 @@ impl<'a> Terminal<'a> {
             project_args,
             assume_yes: false,
             allow_destructive: false,
+            confirmed_digest: None,
             timeout: Duration::from_secs(600),
         }
     }
@@ -110,7 +113,7 @@ impl<'a> Terminal<'a> {
             return None;
         }
         let mut options = format!("--allow {code}");
-        if !self.allow_destructive {
+        if !self.allow_destructive && self.confirmed_digest.is_none() {
             options += " --allow-destructive";
         }
         if !self.assume_yes {
@@ -123,6 +126,9 @@ impl<'a> Terminal<'a> {
     /// data.
     async fn ask_consent_to_steps(&self, wording: Wording, plan: &Plan) -> Result<(), Stop> {
         let Some(loss) = self.unaccepted_loss(plan) else {
+            if self.is_confirmed(plan)? {
+                return Ok(());
+            }
             return self
                 .ask_consent(wording, count_destructive(&plan.steps))
                 .await;
@@ -139,6 +145,19 @@ impl<'a> Terminal<'a> {
             Ok(())
         } else {
             Err(report_cancelled())
+        }
+    }
+
+    /// Whether `--confirm` accepts the destructive steps of a plan. Fails if it names other ones.
+    fn is_confirmed(&self, plan: &Plan) -> Result<bool, Stop> {
+        match (self.confirmed_digest, plan.hazard_digest()) {
+            (Some(confirmed), Some(digest)) if confirmed != digest => {
+                let message = "the destructive steps are not the ones that you have confirmed";
+                let help =
+                    format!("read the plan above; to accept it, confirm the digest `{digest}`");
+                Err(Problem::new(Code::NoConsent, message).help(help).into())
+            }
+            (confirmed, digest) => Ok(confirmed.is_some() && digest.is_some()),
         }
     }
 
@@ -217,7 +236,7 @@ impl UserInterface for Terminal<'_> {
         target: &DeployTarget,
         plan: &Plan,
     ) -> Result<Consent, Stop> {
-        if !self.assume_yes {
+        if !self.assume_yes || (self.confirmed_digest.is_some() && plan.has_destructive_steps()) {
             self.note("the plan has changed");
             return self.confirm_plan(target, plan).await;
         }

@@ -71,16 +71,9 @@ outlines! {
     }
     ci "docs/getting-started/ci.md" {
         follow CHANGE 1 "Deploy a change";
-        follow PROMOTE 2 "Promote a chaincode";
         follow START_AGAIN 2 "Start an environment again";
         // The tests follow these with `CHANGE.earlier_steps()`.
-        other 1 "Seal the keys";
-        other 2 "Check and deploy";
-        other 1 "Pin the version of fabkube";
-        other 3 "Create the environments";
-        other 1 "Renew certificates on a schedule";
-        other 1 "A workflow for GitHub Actions";
-        other 1 "A pipeline for GitLab";
+        other 2 "Set up the pipeline";
     }
     clients "docs/guides/clients.md" {
         follow IDENTITY 3 "1. Get an identity";

@@ -69,7 +69,7 @@ fn written_to_files(project: &Project, line: &str) -> (Ran, String) {
     let config = serde_json::json!({
         "current-context": "test",
         "contexts": [{"name": "test", "context": {"cluster": "test"}}],
-        "clusters": [{"name": "test", "cluster": {"server": server}}],
+        "clusters": [{"name": "test", "cluster": {"server": format!("http://{server}")}}],
     });
     tools.write("kubeconfig", &config.to_string());
     let mut strace = Command::new("strace");

@@ -12,8 +12,12 @@ const NEW_CA: &str = "crypto renew --new-key --ca ca.org1.example.com";
 
 /// A clone of a small network whose owners are `owner.txt` and `ssh`.
 pub fn team() -> Project {
+    team_with_orderers(1)
+}
+
+fn team_with_orderers(count: u8) -> Project {
     let project = Project::empty();
-    project.ok("init --org Org1 --peers 1 --orderers 1");
+    project.ok(&format!("init --org Org1 --peers 1 --orderers {count}"));
     let values = "network: {name: trade}\ncertificates: {lifetime: 365d}\n";
     project.write("values.yaml", values);
     project.ok("render");
@@ -282,7 +286,7 @@ fn a_new_ca_needs_named_recipients_in_a_script() {
 #[test]
 #[ignore = "needs script"]
 fn the_printed_commands_leave_a_leaver_no_key_in_use_with_script() {
-    let project = team();
+    let project = team_with_orderers(3);
     let old_keys = keys_of(&project, "ssh");
     let steps = seal_for(&project, "--remove ssh.pub").ok().stderr;
     let mut commands = steps
@@ -377,6 +381,24 @@ fn a_merge_of_two_lists_stops_until_one_command_keeps_every_removal_with_git() {
 }
 
 #[test]
+fn the_proofs_of_two_branches_are_joined() {
+    let project = team();
+    let file = "crypto-config/backup.pub";
+    let text = project.read(file);
+    let proofs: Vec<_> = text
+        .lines()
+        .filter(|line| line.starts_with("# proof"))
+        .collect();
+    let conflict = format!(
+        "<<<<<<< HEAD\n{}\n=======\n{}\n>>>>>>> other",
+        proofs[0], proofs[1]
+    );
+    project.replace(file, &proofs.join("\n"), &conflict);
+    project.ok("generate");
+    assert_eq!(project.read(file), text);
+}
+
+#[test]
 fn diff_shows_recipients_and_deleted_sealed_keys() {
     let before = team();
     let after = clone(&before);
@@ -405,12 +427,15 @@ fn diff_shows_recipients_and_deleted_sealed_keys() {
 #[test]
 #[ignore = "needs script"]
 fn no_question_offers_an_edited_list_for_new_cas_with_script() {
-    let project = team();
+    let project = team_with_orderers(3);
     seal_for(&project, "--remove ssh.pub").ok();
     project.replace(LIST, "removed ", "owner ");
     let all_cas =
         format!("{NEW_CA} --ca tlsca.org1.example.com --ca ca.example.com --ca tlsca.example.com");
-    assert_lacks!(answering(&project, &all_cas, "y").stdout, "Seal for them?");
+    assert_lacks!(
+        answering(&project, &all_cas, "y").ok().stdout,
+        "Seal for them?"
+    );
     assert!(keys_of(&project, "ssh").is_empty());
 }
 

@@ -4,5 +4,7 @@ mod branches;
 mod ci;
 mod first_keys;
 pub mod merges;
+mod host;
+mod pipeline;
 mod renewal;
 mod reviews;

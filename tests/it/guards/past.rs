@@ -17,6 +17,7 @@ const ALL: &str = "check diff apply render";
 /// The lock file has recorded the edit, or has lost the earlier state.
 const ONLY_DIFF: &str = "diff";
 
+#[derive(Clone, Copy)]
 struct Row {
     code: &'static str,
     /// Whether the blocks stay drafts, as with the pipe.

@@ -151,9 +151,8 @@ pub(crate) fn key_recovery_help(org: &Org, stored_org: &StoredOrg, usage: Usage)
         return Advice::default();
     }
     advice!(
-        "run {} if the keys are sealed `--to` you, or put the CA's key next to its certificate, or \
-         do this on the machine that has the key\notherwise, ",
-        command::fabkube("crypto unseal -i KEY")
+        "set `FABKUBE_IDENTITY` if the keys are sealed `--to` you, or put the CA's key next to its \
+         certificate, or do this on the machine that has the key\notherwise, "
     )
 }
 

@@ -29,6 +29,17 @@ pub fn save_ca_rotations(
     lock.save(&project.lock_file())
 }
 
+/// Records in the lock file the orderers that only the cluster has had.
+pub fn save_removed_orderers(
+    project: &Project,
+    removed: &fabkube_project::lock::RemovedOrderers,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let mut lock = load(project, problems)?;
+    lock.record_removed_orderers(removed);
+    lock.save(&project.lock_file())
+}
+
 /// Pins the project's genesis blocks in its lock file, before a command that relies on them. A lock
 /// file that cannot be written stays as it is, because no render could replace a block there
 /// either.

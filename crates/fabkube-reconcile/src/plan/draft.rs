@@ -123,6 +123,14 @@ impl Plan {
             .collect()
     }
 
+    /// What a person confirms in place of all [`Self::hazard_ids`]; `None` if there are none.
+    pub fn hazard_digest(&self) -> Option<String> {
+        let ids = self.hazard_ids();
+        let ids: Vec<_> = ids.iter().map(HazardId::as_str).collect();
+        let digest = fabkube_desired::digest(ids.join(" ").as_bytes());
+        (!ids.is_empty()).then(|| format!("{digest:.12}"))
+    }
+
     /// Whether any step has a hazard.
     pub fn has_destructive_steps(&self) -> bool {
         self.steps.iter().any(|step| !step.hazards.is_empty())

@@ -55,6 +55,14 @@ pub(crate) struct Args {
     /// Allow the steps that the plan marks as destructive
     #[arg(long)]
     allow_destructive: bool,
+    /// With `--yes`, allow the destructive steps only if their digest is this one from a plan
+    #[arg(
+        long,
+        value_name = "DIGEST",
+        requires = "yes",
+        conflicts_with = "allow_destructive"
+    )]
+    confirm: Option<String>,
     /// Give up after this time, unless a node is still catching up; the next run continues
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::parse_timeout)]
     timeout: Duration,
@@ -155,6 +163,7 @@ impl Args {
             project_args,
             assume_yes: self.yes,
             allow_destructive: self.allow_destructive,
+            confirmed_digest: self.confirm.as_deref(),
             timeout: self.timeout,
         };
         let access = self

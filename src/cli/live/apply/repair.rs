@@ -55,6 +55,7 @@ impl Args {
         let terminal = Terminal {
             assume_yes: self.yes,
             allow_destructive: self.allow_destructive,
+            confirmed_digest: None,
             timeout: self.timeout,
             ..Terminal::new(project_args)
         };

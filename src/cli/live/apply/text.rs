@@ -44,6 +44,9 @@ pub(crate) fn plan_text(plan: &Plan, heading: &str) -> Text {
     let mut text = Text::from(format!("{heading}\n{gap}"));
     text.push(lines)
         .push(format!("{gap}{}\n", plan_summary(plan)));
+    if let Some(digest) = plan.hazard_digest().filter(|_| plan.refusals.is_empty()) {
+        text.push(format!("digest of the destructive steps: {digest}\n"));
+    }
     text.wrapped(terminal::stdout_width())
 }
 

@@ -35,6 +35,8 @@ pub(crate) struct Args {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Accepted {
+    /// The change renews certificates of your own nodes or users, and does nothing else
+    Renewal,
     /// `fabkube render | kubectl apply -f -` deploys the change
     Pipe,
     /// `fabkube apply --yes` deploys the change
@@ -84,11 +86,16 @@ impl Args {
 
         let accepted = match self.accept {
             Some(Accepted::Pipe) => Verdict::Pipe,
-            Some(Accepted::Apply) => Verdict::Apply,
+            Some(Accepted::Renewal | Accepted::Apply) => Verdict::Apply,
             Some(Accepted::Destructive) | None => Verdict::Destructive,
         };
         let verdict = report.verdict();
         if verdict <= accepted {
+            if matches!(self.accept, Some(Accepted::Renewal)) && !report.changes_only_certificates()
+            {
+                messages::print_error_or_warning("error: this change is more than a renewal");
+                return Err(Exit::REFUSED.into());
+            }
             let codes = report.blocking_codes();
             if self.accept.is_none() || codes.is_empty() {
                 return Ok(());

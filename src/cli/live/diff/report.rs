@@ -53,6 +53,12 @@ impl Report<'_> {
             .collect()
     }
 
+    /// Whether nothing changes in any network, apart from renewed certificates.
+    pub(super) fn changes_only_certificates(&self) -> bool {
+        let mut networks = self.networks.iter();
+        networks.all(|network| network.forecast.renewal.changes_nothing_else)
+    }
+
     /// The verdict for all networks and its reason, as a sentence.
     pub(super) fn conclusion(&self) -> String {
         let Some(worst) = self.worst() else {
@@ -234,13 +240,11 @@ impl Report<'_> {
 
         let forecasts = || self.networks.iter().map(|network| &network.forecast);
         let renewed_count: usize = forecasts().map(|forecast| forecast.renewal.count).sum();
-        let changes_nothing_else =
-            forecasts().all(|forecast| forecast.renewal.changes_nothing_else);
         json!({
             "base": self.base,
             "verdict": self.verdict(),
             "reason": self.worst().map(|network| &network.forecast.reason),
-            "onlyRenewal": renewed_count > 0 && changes_nothing_else,
+            "onlyRenewal": renewed_count > 0 && self.changes_only_certificates(),
             "renewedCertificates": renewed_count,
             "networks": networks,
             "steps": steps,

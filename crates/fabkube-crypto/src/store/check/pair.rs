@@ -135,7 +135,10 @@ impl OrgCheck<'_> {
         let unseal_command = command::fabkube("crypto unseal -i KEY");
         let may_have_sealed_keys = layout::has_sealed_keys(self.store).unwrap_or(true);
         let restore_advice = if may_have_sealed_keys {
-            advice!("run {}", unseal_command)
+            advice!(
+                "set `FABKUBE_IDENTITY` to the key of a recipient, or run {}",
+                unseal_command
+            )
         } else {
             let seal_command = command::fabkube("crypto seal --to KEY.pub");
             advice!(

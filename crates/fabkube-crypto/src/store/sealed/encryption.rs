@@ -2,6 +2,7 @@
 //! opens everything without fabkube.
 
 use age::armor::{ArmoredReader, ArmoredWriter, Format};
+use age::secrecy::ExposeSecret;
 use age::{DecryptError, Decryptor, EncryptError, Encryptor, ssh, x25519};
 use age_core::format::{FileKey, Stanza};
 use base64::prelude::{BASE64_STANDARD_NO_PAD, Engine as _};
@@ -235,4 +236,14 @@ impl Identities {
         read_result.map_err(|_| DecryptFailure::Damaged)?;
         Ok(plain)
     }
+}
+
+/// A new key pair of age: the public key, and the private key as one line.
+pub fn generate_identity() -> (String, SecretBytes) {
+    let identity = x25519::Identity::generate();
+    let line = [identity.to_string().expose_secret(), "\n"].concat();
+    (
+        identity.to_public().to_string(),
+        SecretBytes::new(line.into_bytes()),
+    )
 }

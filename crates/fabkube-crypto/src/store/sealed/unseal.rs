@@ -65,7 +65,7 @@ fn missing_entries(store: &Store, is_selected: Need<'_>) -> Result<Vec<SealedEnt
         // A key file can have any name.
         let dir = fabkube_fs::parent(&entry.key_path);
         for name in store.list(dir)? {
-            let path = dir.join(name);
+            let path = entry.key_path.with_file_name(name);
             if !store.dir().is_dir(&path)?
                 && read_key(store, path)?.is_some_and(|key| key.id == entry.key_id)
             {

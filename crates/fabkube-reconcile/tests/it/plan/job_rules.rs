@@ -7,7 +7,6 @@ use fabkube_desired::{Bundle, Digests, Payload};
 use fabkube_network::Lifecycle;
 use fabric_proto::rpc::lifecycle::Definition;
 use serde_json::{Value, json};
-use std::process::Command;
 
 /// Who takes a step at once, and without consent. No variant lets only the Job take it.
 #[derive(Clone, Copy, PartialEq)]
@@ -248,7 +247,7 @@ fn job_restarts(mut case: Case, restarted: &[&str]) -> bool {
 fn holds_in_jq(filter: &str, input: &Value) -> bool {
     let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../templates/job");
     let includes = r#"include "_nodes"; include "_record"; include "_compare";"#;
-    let output = Command::new("jq")
+    let output = fabkube_fs::process::command("jq")
         .args(["--null-input", "-L", scripts])
         .args(["--argjson", "input", &input.to_string()])
         .arg(format!("{includes} $input | {filter}"))
