@@ -48,7 +48,14 @@ impl Command {
             generate::Args::default().generate(project_args, generate::Extent::Stores)?;
             project_args.run_and_report(|problems| offer(&environment(), &owners, problems))?;
         }
-        generate::Args::default().run(project_args)
+        generate::Args::default().run(project_args)?;
+        if super::pipeline::exists(&shared)? {
+            project_args.reporter.print_next_steps(&[advice!(
+                "before you merge, name all environments of the pipeline in their order: {}",
+                command::fabkube("ci SERVICE ENVIRONMENT… --to KEY")
+            )]);
+        }
+        Ok(())
     }
 }
 
@@ -129,11 +136,9 @@ fn offer(
 ) -> Result<(), Stop> {
     let dir = project.crypto_dir();
     if !identity::agrees_to_recipients(&format!("the keys in `{}`", dir.display()), owners.iter()) {
-        report::line(format!(
-            "note: the new keys are not sealed: name their recipients with `--to`, in `fabkube ci` \
-             or in `fabkube crypto seal -e {}`",
-            project.environment.as_deref().unwrap_or_default()
-        ));
+        report::line(
+            "note: the new keys are not sealed: name their recipients with `--to`, in the command `ci` or `crypto seal`",
+        );
         return Ok(());
     }
     let progress = TerminalProgress::new();
@@ -156,6 +161,13 @@ fn move_network(
     let folder = std::path::Path::new("environments")
         .join(target.environment.as_deref().unwrap_or_default());
     let moves = environments::network_paths(shared);
+    let is_resumed = dir.exists(&folder)?;
+    if moves.is_empty() && !is_resumed && !environments::names(&shared.dir)?.is_empty() {
+        let message = "the project has no network outside of its environments";
+        return Err(Problem::new(Code::UnknownEnvironment, message)
+            .help("remove `--move`")
+            .into());
+    }
     for (from, name) in &moves {
         if dir.exists(&folder.join(name))? {
             let message = format!(
@@ -195,11 +207,25 @@ fn move_network(
     generate::remove_manifests_of_project(shared)?;
 
     let target = environment();
-    if let Some(list) = RecipientList::read(&Store::open(&target.crypto_dir())?)?
-        && !moves.is_empty()
-    {
+    let store = Store::open(&target.crypto_dir())?;
+    if let Some(list) = RecipientList::read(&store)? {
         let mut recipients: Vec<_> = list.entries().into_iter().cloned().collect();
         recipients.retain(|recipient| recipient.access != Access::Removed);
+        // Only the run that has unsealed the keys has seen them confirm the list.
+        let subject = format!("the keys in `{}`", target.crypto_dir().display());
+        if moves.is_empty() && !identity::agrees_to_recipients(&subject, recipients.iter()) {
+            let help = advice!(
+                "run this command in a terminal, or name them: {}",
+                command::fabkube(format!(
+                    "crypto seal --to KEY… -e {}",
+                    folder.file_name().unwrap_or_default().display()
+                ))
+            );
+            let message = "nobody has confirmed the recipients of the moved keys";
+            return Err(Problem::new(Code::UnconfirmedRecipients, message)
+                .help(help)
+                .into());
+        }
         commands::seal(&target, problems, &progress, |store| {
             fabkube_crypto::seal(store, &recipients)
         })?;

@@ -231,6 +231,7 @@ impl Pending {
         if extent == Extent::Stores {
             return Ok(false);
         }
+        super::pipeline::check_renewal(project, problems)?;
         let written = output::write(&self.manifests, &self.dir, SecretsMode::Redact)?;
         report::line(format!(
             "wrote {} to `{}`",

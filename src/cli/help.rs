@@ -6,7 +6,7 @@ use std::fmt::Write;
 /// The sections of `fabkube --help`: each heading, and its commands separated by spaces. Together
 /// they list every command that is not hidden, in the order in which users need them.
 const COMMAND_GROUPS: [(&str, &str); 8] = [
-    ("Deploy a network", "init generate render status env ci"),
+    ("Deploy a network", "init render generate status env ci"),
     (
         "Manage a running network",
         "plan apply history logs backup repair destroy",

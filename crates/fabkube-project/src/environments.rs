@@ -141,7 +141,7 @@ pub fn select(dir: &Path, requested_name: Option<&str>) -> Result<Vec<String>, S
     if !environment_names.iter().any(|name| name == requested_name) {
         let values_file = project.shared_path(ENVIRONMENTS).join("NAME/values.yaml");
         let how_to_add = format!(
-            "to add one, write `{}`, or run `fabkube env add NAME`",
+            "to add one, write `{}` (`fabkube explain environments`)",
             values_file.display()
         );
         let help = if environment_names.is_empty() {

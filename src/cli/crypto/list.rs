@@ -132,7 +132,7 @@ fn recipients_table(store: &Store) -> Result<String, Stop> {
     let exception = match fabkube_crypto::count_keys_of_other_lists(store, &list)? {
         0 => String::new(),
         key_count => format!(
-            "but others may unseal {}: run `fabkube crypto seal`\n",
+            "but others may unseal {} (FK1050)\n",
             count(key_count, "key")
         ),
     };

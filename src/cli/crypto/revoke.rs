@@ -34,10 +34,11 @@ impl Args {
         })?;
 
         if revocations.is_empty() {
-            report::line(
+            project_args.reporter.print_line(advice!(
                 "the project knows no valid certificate of a user who has left; after a `git \
-                 revert`, `fabkube diff COMMIT` with the deployed commit says how to get one back",
-            );
+                 revert`, {} with the deployed commit says how to get one back",
+                command::fabkube("diff COMMIT")
+            ));
             return Ok(());
         }
         for revocation in &revocations {

@@ -251,6 +251,8 @@ pub(super) fn fail_with_problems(
 
 fn report_refusals(project_args: &ProjectArgs, refusals: &[Problem]) {
     let mut problems = project_args.new_problems();
+    // Otherwise, an error that stops only deployments would end the run without a message.
+    problems.guard_deployment();
     problems.extend(refusals.iter().cloned());
     project_args.reporter.print_problems(&problems);
 }

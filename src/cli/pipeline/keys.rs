@@ -1,7 +1,7 @@
 //! The keys with which CI unseals. Only a key that this run has created joins a list, because a
 //! pull request can put any key under the name of CI's.
 
-use super::settings::{RENEWAL_ENVIRONMENT, Settings, environment_of};
+use super::settings::{DEFAULT_ENVIRONMENT, RENEWAL_ENVIRONMENT, Settings, environment_of};
 use crate::cli::progress::TerminalProgress;
 use fabkube_crypto::{Access, Consent, ListedRecipient, RecipientList, require_list};
 use fabkube_diagnostics::{Code, Problem, Problems, Stop};
@@ -9,7 +9,7 @@ use fabkube_fs::{FileMode, SecretBytes, UserPath};
 use fabkube_pipeline::commands;
 use fabkube_project::Project;
 use fabkube_project::store::Store;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The beginning of the name of each recipient that `fabkube ci` creates.
 pub(crate) const RECIPIENT_PREFIX: &str = "ci-";
@@ -37,14 +37,25 @@ impl NetworkKeys<'_> {
     }
 }
 
+/// What the user has yet to do with CI's keys.
+#[derive(Default)]
+pub(super) struct CiKeys {
+    /// The files to give to the service, by its environment.
+    pub files: Vec<(String, String)>,
+    /// The environments among those that have had no key before.
+    pub awaiting_first_key: Vec<String>,
+    /// The names of CI's recipients that no job uses any more.
+    pub unneeded_recipients: BTreeSet<String>,
+}
+
 /// Creates the keys that CI lacks, and seals for them. `owners` start the list of a network that has
-/// none. Returns the files that the user has yet to give to the service, by its environment.
+/// none.
 pub(super) fn seal_for_ci(
     projects: &[Project],
     settings: &Settings,
     owners: &[ListedRecipient],
     problems: &mut Problems,
-) -> Result<Vec<(String, String)>, Stop> {
+) -> Result<CiKeys, Stop> {
     let networks: Vec<_> = projects
         .iter()
         .map(|project| network_keys(project, settings))
@@ -122,14 +133,36 @@ pub(super) fn seal_for_ci(
         })?;
     }
 
-    let mut files = Vec::new();
-    for (environment, key) in public_keys {
-        let file = key_file(environment, &key)?;
+    let mut keys = CiKeys::default();
+    let old_entries = || {
+        networks
+            .iter()
+            .flat_map(|network| &network.old_list)
+            .flat_map(RecipientList::entries)
+    };
+    for (environment, key) in &public_keys {
+        let file = key_file(environment, key)?;
         if fabkube_fs::named::exists(&file)? {
-            files.push((environment.clone(), file.display().to_string()));
+            keys.files
+                .push(((*environment).clone(), file.display().to_string()));
+            if !old_entries().any(|old| old.name == recipient_name(environment) && old.key != *key)
+            {
+                keys.awaiting_first_key.push((*environment).clone());
+            }
         }
     }
-    Ok(files)
+    for old in old_entries().filter(|old| old.access != Access::Removed) {
+        let is_unneeded =
+            |environment: &str| !public_keys.keys().any(|needed| *needed == environment);
+        // Other names with the prefix may be keys that the user has made.
+        if [DEFAULT_ENVIRONMENT, RENEWAL_ENVIRONMENT]
+            .into_iter()
+            .any(|name| old.name == recipient_name(name) && is_unneeded(name))
+        {
+            keys.unneeded_recipients.insert(old.name.clone());
+        }
+    }
+    Ok(keys)
 }
 
 fn network_keys<'a>(project: &'a Project, settings: &Settings) -> Result<NetworkKeys<'a>, Stop> {

@@ -37,7 +37,7 @@ pub(super) struct Args {
     /// The address of the git repository from which CI installs fabkube
     #[arg(long, value_name = "URL")]
     source: Option<String>,
-    /// The branch that CI deploys (default: the repository's default branch)
+    /// The repository's default branch, which CI deploys, if git cannot tell it
     #[arg(long, value_name = "NAME")]
     branch: Option<String>,
     /// The label or tag of your own runner, for the jobs that need the cluster
@@ -70,16 +70,16 @@ impl Args {
         })?;
 
         generate::Args::default().generate(project_args, generate::Extent::Stores)?;
-        let (key_files, written_paths) = project_args.run_and_report(|problems| {
+        let (keys, written_paths) = project_args.run_and_report(|problems| {
             for project in &projects {
                 if needs_renewals(project)? {
                     settings.renewed.push(environment_of(project));
                 }
             }
-            let key_files = keys::seal_for_ci(&projects, &settings, &owners, problems)?;
+            let keys = keys::seal_for_ci(&projects, &settings, &owners, problems)?;
             let mut paths = PipelineFiles::new(&settings, repository_of(&project)?)?.write()?;
             paths.extend(pin_version(&project, &settings)?);
-            Ok((key_files, paths))
+            Ok((keys, paths))
         })?;
         // Sealing pins the blocks, which changes the manifests.
         generate::Args::default().generate(project_args, generate::Extent::Everything)?;
@@ -87,20 +87,28 @@ impl Args {
         for path in &written_paths {
             report::line(format!("wrote {}", path.display()));
         }
-        if written_paths.is_empty() && key_files.is_empty() {
+        if written_paths.is_empty() && keys.files.is_empty() {
             report::line("the pipeline is up to date");
             return Ok(());
         }
-        let old_settings = old_settings.filter(|old| old.service == settings.service);
+        // A key that is still here, and replaces none, shows that the steps are yet to be taken.
+        let old_settings = old_settings
+            .filter(|old| old.service == settings.service && old.branch == settings.branch);
+        let known_environments = old_settings
+            .iter()
+            .flat_map(service_environments)
+            .collect::<Vec<_>>();
         let mut new_environments = service_environments(&settings);
-        if let Some(old) = &old_settings {
-            new_environments.retain(|name| !service_environments(old).contains(name));
-        }
+        let all_count = new_environments.len();
+        new_environments.retain(|name| {
+            !known_environments.contains(name) || keys.awaiting_first_key.contains(name)
+        });
         let network = fabkube_pipeline::load_network(&projects[0], &mut Problems::new())?;
         let variables = context! {
+            is_first_run => new_environments.len() == all_count,
             new_environments,
-            key_files => minijinja::value::Serde(&key_files),
-            is_first_run => old_settings.is_none(),
+            key_files => minijinja::value::Serde(&keys.files),
+            unused_recipients => minijinja::value::Serde(&keys.unneeded_recipients),
             builds_chaincode => network.image_builds().next().is_some(),
         };
         let steps = files::render(include_str!("templates/steps.txt.j2"), &settings, variables)?;
@@ -201,10 +209,11 @@ impl Args {
             .collect();
         let help = match list_all(known_names.iter().map(|name| format!("`{name}`"))) {
             names if names.is_empty() => {
-                "name none, or first run `fabkube env add NAME`".to_owned()
+                "name none, or first add them (`fabkube explain environments`)".to_owned()
             }
             names => format!(
-                "after the service, name the environments once each, in the order of their deployment; the project has {names}"
+                "after the service, name the environments once each, in the order of their \
+                 deployment; the project has {names}; a new one also needs `--to` with your public key"
             ),
         };
         if names.is_empty() {
@@ -242,7 +251,7 @@ impl Args {
         }
         if !starts_list && !self.to.is_empty() {
             report::line(
-                "note: `--to` only starts a list of recipients; to add one, run `fabkube crypto seal --add KEY`",
+                "note: `--to` only starts a list of recipients; to add one, see `fabkube explain access`",
             );
         }
         Ok(())

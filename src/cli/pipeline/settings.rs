@@ -15,7 +15,7 @@ pub(super) const SETTINGS_PREFIX: &str = "# Settings: ";
 /// The service's environment with the secrets of the renewal.
 pub(super) const RENEWAL_ENVIRONMENT: &str = "fabkube-renewal";
 /// The service's environment for a project that has none.
-const DEFAULT_ENVIRONMENT: &str = "production";
+pub(super) const DEFAULT_ENVIRONMENT: &str = "production";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

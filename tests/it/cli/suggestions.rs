@@ -31,6 +31,8 @@ const LITERAL: &[(&str, &str)] = &[
     ("output/directory.rs", "fabkube plan`"),
     ("pipeline/src/assemble/jobs/document.rs", ""),
     ("render/src/ejected.rs", "fabkube check`"),
+    ("cli/pipeline/files.rs", "fabkube ci`"),
+    ("sealed/list.rs", "fabkube crypto seal`"),
     ("status/activity.rs", "fabkube apply`"),
     // These are in the report of `diff`, which covers all environments, and goes into pull requests.
     ("cli/live/diff/mod.rs", "fabkube destroy`"),
@@ -43,6 +45,7 @@ const LITERAL: &[(&str, &str)] = &[
     // These describe a command; they do not suggest running it.
     ("bench/src/limit.rs", "fabkube bench`"),
     ("cli/live/user.rs", "fabkube apply` would"),
+    ("cli/crypto/seal.rs", "fabkube ci`, or have seen"),
     ("project/src/pivt.rs", ""),
     ("consortium/src/external_access.rs", "kubectl get services"),
     ("endpoints/external_nodes.rs", "fabkube import` prints"),

@@ -141,6 +141,7 @@ fn render_points_to_apply_only_without_jobs() {
 #[test]
 fn render_check_compares_the_output_folder() {
     let project = Project::sample_with_stores();
+    project.ok("render");
     let check = || project.fabkube("render --output-dir out --check");
     let before = project.tree(".");
     let ran = check().wrong();
@@ -269,6 +270,7 @@ fn render_prints_only_selected_objects() {
 #[test]
 fn only_the_missing_peer_key_pair_is_regenerated() {
     let project = Project::sample_with_stores();
+    project.ok("render");
     project.write("crypto-config/.gitignore", "# The user's own rules.\n");
     let before = project.tree(".");
     let tls = "crypto-config/peerOrganizations/org2.example.com/peers/peer1.org2.example.com/tls";

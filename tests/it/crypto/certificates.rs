@@ -207,6 +207,7 @@ fn check_reports_missing_keys_that_render_needs() {
 #[test]
 fn renew_reuses_keys_and_keeps_old_certificates() {
     let project = Project::sample_with_stores();
+    project.ok("render");
     let lock = project.read("fabkube.lock");
     let old = project.read(&format!("{PEER}/tls/server.crt"));
     let ran = project.ok("crypto renew --missing-sans -n other");
@@ -300,6 +301,7 @@ fn renew_drops_names_only_on_request_and_reports_them() {
 #[test]
 fn renewing_a_ca_extends_validity_and_keeps_lock_and_blocks_valid() {
     let project = Project::sample_with_stores();
+    project.ok("render");
     let lock = project.read("fabkube.lock");
     let before = not_after(&project);
     let cas = [

@@ -75,7 +75,11 @@ impl Calendar {
 fn a_schedule_renews_only_what_is_due_and_keeps_check_quiet() {
     for (lifetime, due_days) in [(30, 10), (90, 30), (365, 90)] {
         let mut calendar = Calendar::rendered(&format!("{lifetime}d"));
-        let lock = calendar.project.read("fabkube.lock");
+        // The lock file has the end of each user's certificate.
+        let lock_of = |project: &Project| {
+            crate::support::without_lines(&project.read("fabkube.lock"), "- 20")
+        };
+        let lock = lock_of(&calendar.project);
         for _ in 0..2 {
             calendar.day += lifetime - due_days - 1;
             let before = calendar.project.tree("crypto-config");
@@ -95,7 +99,7 @@ fn a_schedule_renews_only_what_is_due_and_keeps_check_quiet() {
                     .all(|&days| days >= lifetime - 1)
             );
         }
-        assert_eq!(calendar.project.read("fabkube.lock"), lock);
+        assert_eq!(lock_of(&calendar.project), lock);
         assert_lacks!(calendar.run("render --frozen").ok().stdout, "InFirstBlock");
     }
 }

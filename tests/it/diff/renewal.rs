@@ -103,7 +103,7 @@ fn a_new_identity_in_another_environment_makes_it_more_than_a_renewal() {
         .write("environments/prod/crypto-config.yaml", &more_users);
     pair.head.ok("render -e prod");
     let diff = pair.json();
-    assert_eq!(diff["networks"][0]["verdict"], "none");
+    assert_eq!(diff["networks"][0]["verdict"], "pipe");
     assert_eq!(diff["onlyRenewal"], false);
 }
 

@@ -166,6 +166,10 @@ fn a_second_run_changes_nothing_and_keeps_an_edit_with_git() {
     let team = Team::with_environments("github");
     team.project.append("ci/before-deploy.sh", "echo mine\n");
     let before = team.project.tree("");
+    assert_contains!(
+        team.sh("fabkube ci").ok().stderr,
+        "deployment-branch-policies"
+    );
     let again = format!("fabkube ci --to '{}'", public("ssh").trim());
     team.sh("mv ~/.fabkube ~/saved").ok();
     assert_contains!(team.sh(&again).ok().stderr, "the pipeline is up to date");

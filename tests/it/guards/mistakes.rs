@@ -119,8 +119,8 @@ fn a_deleted_administrator_must_be_revoked() {
         project.append("values.yaml", BOB);
         project.ok("render");
         project.replace("values.yaml", BOB, "");
-        // Drafts may never have run, but the certificate counts once they are pinned.
-        project.ok("render");
+        // Drafts may never have run, but the certificate counts once they are meant to last.
+        assert_eq!(project.fabkube("render").code == 0, home == ".");
         assert_contains!(project.refusal("render --secrets omit"), "FK1231");
 
         project.append("values.yaml", BOB);

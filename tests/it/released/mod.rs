@@ -4,6 +4,7 @@
 mod projects;
 mod steps;
 mod stored;
+mod team;
 
 use crate::support::{Project, read, root};
 use serde_json::Value;

@@ -182,7 +182,10 @@ fn add_fields(lines: &mut BTreeSet<String>, path: &str, shape: &Shape) {
 fn no_stored_key_is_renamed_however_rare() {
     let mut today = BTreeSet::new();
     for (name, shape) in [
-        ("lock", shape_of::<Lock>()),
+        (
+            "lock",
+            fabkube_yaml::shape_with_examples::<Lock>(&[("users", "2036-01-01 01 ab")]),
+        ),
         ("record", shape_of::<Record>()),
         ("mark", shape_of::<VolumeMark>()),
         ("restore", shape_of::<RestoreMarker>()),

@@ -373,6 +373,11 @@ fn prepare<'a>(
     let issued = users.issued()?;
     let by_serial: BTreeMap<_, _> = issued
         .certificates()
+        // A planted copy with the same serial number must not prevent a revocation.
+        .filter(|certificate| {
+            let mut usages = Usage::BOTH.into_iter();
+            usages.any(|usage| stored_org.msp.has_issued(certificate, usage))
+        })
         .map(|certificate| (&certificate.serial, certificate))
         .collect();
 
