@@ -11,6 +11,10 @@ quick:
 e2e *names:
     tests/e2e/run {{names}}
 
+# Build the release's archive for this machine, or for a Rust target.
+package *target:
+    .ci/package {{target}}
+
 # Renew golden files, reports, snapshots and generated pages; read the diff before you commit it.
 bless:
     BLESS=1 INSTA_UPDATE=always cargo test --test it --test diagnostics

@@ -29,12 +29,12 @@ const COMMIT: &str =
     "git init -q; git add --all; git -c user.name=A -c user.email=a@example.com commit -qm Deploy";
 
 /// The commands, in an order in which they all work in a new project. Each is timed.
-const COMMANDS: [&str; 28] = [
+const COMMANDS: [&str; 32] = [
     "crypto generate",
     "render",
     "render --frozen",
     "render --secrets redact",
-    "render --output-dir manifests --secrets redact",
+    "render --output-dir golden --secrets redact",
     "check",
     "show",
     "graph",
@@ -59,6 +59,10 @@ const COMMANDS: [&str; 28] = [
     "crypto revoke User1@org1.example.com",
     "crypto seal --to RECIPIENT",
     "crypto unseal -i IDENTITY",
+    "generate",
+    "generate --check",
+    "ci github ENVIRONMENTS --to RECIPIENT --source https://example.com/fabkube",
+    "env add ENVIRONMENT",
 ];
 
 fn main() {
@@ -92,19 +96,31 @@ fn medians(dimension: &str, size: usize) -> Vec<f64> {
     let mut times = vec![Vec::new(); COMMANDS.len()];
     for _ in 0..shared::runs() {
         let project = project(dimension, size);
+        let home = tempfile::tempdir().unwrap();
         for (command, times) in COMMANDS.iter().zip(&mut times) {
             if command.starts_with("crypto renew --org") {
                 sh(project.path(), "", COMMIT);
             }
             let mut fabkube = Command::new(shared::program());
-            let arguments = command.split(' ').map(|word| match word {
-                "RECIPIENT" => RECIPIENT.trim(),
-                "IDENTITY" => IDENTITY,
-                word => word,
+            let has_environments = dimension == "environments";
+            let arguments = command.split(' ').flat_map(|word| match word {
+                "RECIPIENT" => vec![RECIPIENT.trim().to_owned()],
+                "IDENTITY" => vec![IDENTITY.to_owned()],
+                "ENVIRONMENTS" => (1..=size)
+                    .filter(|_| has_environments)
+                    .map(|number| format!("e{number}"))
+                    .collect(),
+                "ENVIRONMENT" if has_environments => vec!["new".to_owned()],
+                "ENVIRONMENT" => vec!["new".to_owned(), "--move".to_owned()],
+                word => vec![word.to_owned()],
             });
             fabkube.current_dir(&project).args(arguments);
-            // These two read all environments.
-            if dimension == "environments" && !["check", "diff"].contains(command) {
+            fabkube
+                .env("FABKUBE_IDENTITY", IDENTITY)
+                .env("HOME", home.path());
+            let name = command.split(' ').next().unwrap();
+            let reads_all_environments = ["check", "diff", "generate", "ci", "env"].contains(&name);
+            if has_environments && !reads_all_environments {
                 fabkube.args(["-e", "e1"]);
             }
             // The commands that flush the disk must not wait for earlier ones.

@@ -51,7 +51,6 @@ jobs:
           - {runner: macos-15, target: aarch64-apple-darwin}
     env:
       TARGET: ${{ matrix.target }}
-      # One of the names that `cargo binstall` looks for.
       ARCHIVE: fabkube-${{ matrix.target }}-v${{ needs.version.outputs.version }}.tar.gz
     steps:
       - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
@@ -63,8 +62,7 @@ jobs:
       # The same Rust as in CI and in the Dockerfile.
       - run: rustup default 1.95.0 && rustup target add "$TARGET"
       # There is no cache, so that nothing from another run gets into a release.
-      - run: cargo build --locked --profile dist --target "$TARGET"
-      - run: tar -czf "$ARCHIVE" LICENSE -C "target/$TARGET/dist" fabkube
+      - run: .ci/package "$TARGET"
       - name: Render the golden files with the packed program
         run: |
           tar -xzf "$ARCHIVE" -C "$RUNNER_TEMP" fabkube

@@ -1,4 +1,5 @@
-//! `fabkube --help`, with its commands in groups. clap can group only options.
+//! `fabkube --help` with its commands in groups, and the help of a command without the global
+//! options. clap can do neither.
 
 use clap::Command;
 use std::fmt::Write;
@@ -52,6 +53,27 @@ pub(super) fn with_grouped_commands(command: Command) -> Command {
         "\n{header_style}Options:{header_style:#}\n{{options}}{{after-help}}"
     );
     command.help_template(template)
+}
+
+/// Hides the global options, to which each subcommand then refers in one line.
+pub(super) fn without_global_options(command: Command) -> Command {
+    fn with_reference(command: Command) -> Command {
+        let examples = command.get_after_help().map(|text| format!("{text}\n\n"));
+        let reference =
+            "`fabkube --help` lists the options that all commands have, such as `-C` and `-e`.";
+        command
+            .after_help(examples.unwrap_or_default() + reference)
+            .mut_subcommands(with_reference)
+    }
+    command
+        .mut_args(|arg| {
+            if arg.is_global_set() {
+                arg.hide(true)
+            } else {
+                arg
+            }
+        })
+        .mut_subcommands(with_reference)
 }
 
 #[cfg(test)]

@@ -47,6 +47,7 @@ mod terminal;
 mod version;
 
 use anyhow::Context;
+use clap::error::ErrorKind;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use fabkube_diagnostics::{Problem, Problems, Stop, advice};
 use fabkube_project::values::DEFAULT_VALUES_YAML;
@@ -340,7 +341,7 @@ impl From<Exit> for ExitCode {
 pub fn main() -> ExitCode {
     let matches = help::with_grouped_commands(Cli::command())
         .try_get_matches()
-        .unwrap_or_else(|error| helm::with_tip(error, &Cli::command()).exit());
+        .unwrap_or_else(|error| exit_with_help_or_error(error));
     let Cli {
         project: mut project_args,
         command,
@@ -350,6 +351,24 @@ pub fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => ExitCode::from(report_error(error, &project_args.reporter)),
     }
+}
+
+fn exit_with_help_or_error(error: clap::Error) -> ! {
+    let command = Cli::command();
+    let names_command = std::env::args_os()
+        .skip(1)
+        .any(|word| command.find_subcommand(word).is_some());
+    let is_help = matches!(
+        error.kind(),
+        ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
+    );
+    if is_help
+        && names_command
+        && let Err(help) = help::without_global_options(Cli::command()).try_get_matches()
+    {
+        help.exit();
+    }
+    helm::with_tip(error, &command).exit()
 }
 
 fn set_up_and_run(

@@ -1,5 +1,6 @@
 //! Checks the file that `-o` names: it must not be stdout, and must not exist.
 
+use clap::builder::{PathBufValueParser, TypedValueParser};
 use fabkube_diagnostics::{Code, Problem, Problems, Stop};
 use fabkube_fs::UserPath;
 use std::path::{Path, PathBuf};
@@ -7,7 +8,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, clap::Args)]
 pub(super) struct Output {
     /// Write to this new file (default: a file in `channel-artifacts`)
-    #[arg(short, long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE", value_parser = file_parser())]
     pub output: Option<PathBuf>,
 }
 
@@ -56,4 +57,15 @@ pub(super) fn check_files_are_new(
         }
     }
     result
+}
+
+/// Parses a file after `-o`. Other commands take a format there, so the name of one is a mistake.
+pub(super) fn file_parser() -> impl TypedValueParser<Value = PathBuf> {
+    PathBufValueParser::new().try_map(|path| {
+        let formats = ["json", "markdown", "table", "text", "wide", "yaml", "yml"];
+        match formats.iter().find(|format| path.as_os_str().eq_ignore_ascii_case(format)) {
+            Some(format) => Err(format!("this command takes a file here, and no format; for a file of that name, write `./{format}`")),
+            None => Ok(path),
+        }
+    })
 }

@@ -200,3 +200,14 @@ fn sample_clients_have_keepalives_deadlines_and_checkpoints() {
         }
     }
 }
+
+#[test]
+fn the_help_of_a_command_refers_to_the_global_options() {
+    let project = Project::empty();
+    assert_contains!(project.stdout("--help"), "--set-file");
+    for line in ["version --help", "help crypto seal", "-C . render -h"] {
+        let help = project.stdout(line);
+        assert_lacks!(help, "--set-file");
+        assert_contains!(help, "`fabkube --help` lists");
+    }
+}

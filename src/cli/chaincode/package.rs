@@ -18,7 +18,7 @@ pub(crate) struct PackageArgs {
     #[arg(long, value_name = "ORG")]
     org: Option<String>,
     /// Write to this new file
-    #[arg(short, long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE", value_parser = crate::cli::output::file_parser())]
     output: PathBuf,
 }
 

@@ -27,7 +27,7 @@ pub(crate) struct Genesis {
     #[arg(long, conflicts_with = "output")]
     replace: bool,
     /// Write the block to this new file (default: a file in `channel-artifacts`)
-    #[arg(short, long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE", value_parser = crate::cli::output::file_parser())]
     output: Option<PathBuf>,
 }
 

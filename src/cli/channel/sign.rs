@@ -25,7 +25,7 @@ pub(crate) struct Sign {
     #[arg(long)]
     envelope: bool,
     /// Write to this new file instead of changing the original
-    #[arg(short, long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE", value_parser = crate::cli::output::file_parser())]
     output: Option<PathBuf>,
 }
 

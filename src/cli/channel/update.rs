@@ -25,7 +25,7 @@ pub(crate) struct Update {
     #[arg(long, value_name = "STATE", conflicts_with_all = ["profile", "as_written"])]
     state: Option<State>,
     /// Write to this new file; several updates get numbers: `update.1.pb`, `update.2.pb`
-    #[arg(short, long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE", value_parser = crate::cli::output::file_parser())]
     output: Option<PathBuf>,
     /// Write an unsigned envelope, for `peer channel signconfigtx` and `peer channel update`
     #[arg(long, requires = "output")]

@@ -29,7 +29,9 @@ pub(super) enum Command {
     /// List all certificates of the network and when they expire
     #[command(after_help = "Examples:\n  fabkube crypto list\n  fabkube crypto list --due")]
     List(list::Args),
-    /// Check all certificates of the network without writing anything
+    /// Check all certificates and keys of the network
+    ///
+    /// After a switch of git branches, it puts back the private keys that belong to the certificates.
     #[command(
         after_help = "Examples:\n  fabkube crypto verify\n  fabkube crypto verify --without-keys"
     )]

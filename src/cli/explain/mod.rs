@@ -1,5 +1,6 @@
 //! `fabkube explain`: what a problem code means, a page of the docs, or a search in them.
 
+mod search;
 mod sections;
 
 use super::terminal::{self, Text};
@@ -10,6 +11,9 @@ use sections::Section;
 
 /// The folder `docs`, embedded so that messages can refer to guides wherever fabkube is installed.
 static DOCS: Dir = include_dir!("$CARGO_MANIFEST_DIR/docs");
+
+/// How many further sections a search names after the best one.
+const MAX_OTHER_MATCHES: usize = 5;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -42,19 +46,39 @@ impl Args {
         let sections: Vec<Section> = pages()
             .flat_map(|(name, text)| sections::split(name, text))
             .collect();
-        let matches = match sections
-            .iter()
-            .find(|section| section.address.eq_ignore_ascii_case(&address))
-        {
-            Some(section) => vec![section],
-            None => sections::search(&sections, &topic),
-        };
-        match matches.as_slice() {
-            [] => Err(report_unknown_topic(&topic).into()),
-            [section] => print(reflow_markdown(&section.text)),
-            several => print(Text::from(match_list(several))),
+        if let Some(section) = named_section(&sections, &topic, &address) {
+            return print(reflow_markdown(&section.text));
         }
+        let matches = search::search(&sections, &topic);
+        let Some((best, others)) = matches.split_first() else {
+            return Err(report_unknown_topic(&topic).into());
+        };
+        print(reflow_markdown(&best.text))?;
+        if !others.is_empty() {
+            report::line("\nsee also:");
+        }
+        for section in others.iter().take(MAX_OTHER_MATCHES) {
+            report::line(format!("  fabkube explain {}", section.address));
+        }
+        Ok(())
     }
+}
+
+/// The section with this address, the glossary's term, or the setting whose line has this key, as
+/// in `requests: {cpu: 100m}`.
+fn named_section<'a>(sections: &'a [Section], topic: &str, address: &str) -> Option<&'a Section> {
+    let with_address = |address: &str| {
+        let mut sections = sections.iter();
+        sections.find(|section| section.address.eq_ignore_ascii_case(address))
+    };
+    let term = topic.trim().replace(' ', "-");
+    with_address(address)
+        .or_else(|| with_address(&format!("glossary#{term}")))
+        .or_else(|| with_address(&format!("glossary#the-{term}")))
+        .or_else(|| {
+            let (parent, key) = topic.rsplit_once('.')?;
+            with_address(parent).filter(|section| section.own_text.contains(&format!("{key}:")))
+        })
 }
 
 /// Shortens a link in a printed page, such as `../guides/keys.md#renew`, to `keys#renew`.
@@ -75,15 +99,6 @@ fn report_unknown_topic(topic: &str) -> Stop {
         suggestion.unwrap_or_default()
     ));
     Stop::Reported
-}
-
-/// The command that prints each section. Its address repeats the heading.
-fn match_list(sections: &[&Section]) -> String {
-    let mut text = String::from("Several sections and settings match. To read one, run:\n");
-    for section in sections {
-        text += &format!("  fabkube explain {}\n", section.address);
-    }
-    text
 }
 
 /// Markdown with its paragraphs wrapped to the terminal's width, up to 100 columns; 80 for a pipe.
@@ -178,8 +193,9 @@ fn without_comments(text: &str) -> String {
 
 /// The table of contents, and every code with its title.
 fn topic_list() -> String {
-    let mut text =
-        String::from("`fabkube explain WORD` prints a page, or searches headings and settings.\n");
+    let mut text = String::from(
+        "`fabkube explain WORD` prints a page, or searches the docs and the settings.\n",
+    );
     for line in file_text("SUMMARY.md").lines().skip(1) {
         if let Some(part) = line.strip_prefix("# ") {
             text += &format!("\n{part}:\n");

@@ -1,4 +1,4 @@
-//! Splits the pages of the docs into sections and settings, and searches them.
+//! Splits the pages of the docs into sections and settings.
 
 use super::without_comments;
 
@@ -11,10 +11,12 @@ pub(super) struct Section {
     /// The argument of `explain` that prints it: `keys`, `keys#add-nodeous`, `peer.storage`,
     /// or `values#peer` for a top-level setting, whose name alone is a word to search for.
     pub address: String,
-    /// The heading with its [`SYNONYMS`], or the last key of the setting.
-    title: String,
+    /// The heading, or the last key of the setting.
+    pub title: String,
+    /// The words of its comment [`SYNONYMS`].
+    pub synonyms: String,
     /// The text without subsections or nested settings.
-    own_text: String,
+    pub own_text: String,
     /// The whole section, as Markdown.
     pub text: String,
 }
@@ -27,68 +29,6 @@ pub(super) fn split(page: &str, markdown: &str) -> Vec<Section> {
     } else {
         headings(page, &lines)
     }
-}
-
-/// The sections whose titles have all words of `query`, or else those whose text has them. Hundreds
-/// of problem codes would hide the guides, so they are only searched last.
-pub(super) fn search<'a>(sections: &'a [Section], query: &str) -> Vec<&'a Section> {
-    let has_query = |text: &str| {
-        query
-            .split([' ', '-'])
-            // `has_word` skips this article in the text, so the query must not demand it.
-            .filter(|word| !word.is_empty() && *word != "a")
-            .all(|word| has_word(text, word))
-    };
-    let mut matches = Vec::new();
-    for section in sections {
-        let is_problem = section.address.starts_with("problems#");
-        if has_query(&section.title) {
-            matches.push(((is_problem, Match::Title), section));
-        } else if has_query(&section.own_text) || has_inline_setting(section, query) {
-            matches.push(((is_problem, Match::Text), section));
-        }
-    }
-    let best_rank = matches.iter().map(|(rank, _)| *rank).min();
-    matches
-        .into_iter()
-        .filter(|(rank, _)| Some(*rank) == best_rank)
-        .map(|(_, section)| section)
-        .collect()
-}
-
-/// Where a query was found, the better place first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Match {
-    Title,
-    Text,
-}
-
-/// Whether `path` names a key without a line of its own, as in `requests: {cpu: 100m}`.
-fn has_inline_setting(section: &Section, path: &str) -> bool {
-    path.rsplit_once('.')
-        .is_some_and(|(parent, key)| section.address == parent && has_word(&section.own_text, key))
-}
-
-/// Whether a word of `text`, or a part of a name like `nodeSelector`, begins with `word`. Ignores
-/// case, the `s` of a plural, and spaces, so that `rollback` finds "Roll back".
-fn has_word(text: &str, word: &str) -> bool {
-    let word = word.to_ascii_lowercase();
-    // Shorter words with an `s` are abbreviations, such as `ipvs` and `tls`.
-    let stem = word
-        .strip_suffix('s')
-        .filter(|stem| stem.len() > 3)
-        .unwrap_or(&word);
-    text.char_indices().any(|(start, _)| {
-        let (before, rest) = text.split_at(start);
-        let is_word_start = !before.ends_with(char::is_alphanumeric)
-            || (before.ends_with(char::is_lowercase) && rest.starts_with(char::is_uppercase));
-        let letters = rest
-            .bytes()
-            .filter(|byte| *byte != b' ')
-            .map(|byte| byte.to_ascii_lowercase());
-        // The article of "a client" is not the first letter of `acl`.
-        is_word_start && !rest.starts_with("a ") && letters.take(stem.len()).eq(stem.bytes())
-    })
 }
 
 /// Where a section begins.
@@ -115,7 +55,8 @@ fn section(address: String, starts: &[Start<'_>], lines: &[&str]) -> Section {
         .find_map(|line| line.strip_prefix(SYNONYMS));
     Section {
         address,
-        title: format!("{} {}", start.title, synonyms.unwrap_or_default()),
+        title: start.title.to_owned(),
+        synonyms: synonyms.unwrap_or_default().to_owned(),
         own_text: text_until(starts.get(1)),
         text: text_until(starts[1..].iter().find(|next| next.depth <= start.depth)),
     }

@@ -16,7 +16,7 @@ pub(crate) struct Fetch {
     #[arg(default_value = "config", value_parser = parse_position)]
     block: BlockPosition,
     /// Write the block to this new file, instead of printing it as JSON
-    #[arg(short, long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE", value_parser = crate::cli::output::file_parser())]
     output: Option<PathBuf>,
     #[command(flatten)]
     caller_args: CallerArgs,

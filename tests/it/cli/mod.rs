@@ -5,6 +5,7 @@ mod environments;
 mod limits;
 mod overrides;
 mod platform;
+mod output;
 mod suggestions;
 #[cfg(target_os = "linux")]
 mod terminal;

@@ -38,11 +38,7 @@ fn each_term_of_the_glossary_is_found() {
     assert!(terms.contains(&"The pipe"));
     for term in terms {
         let said = project.stdout(&format!("explain {term}"));
-        let address = format!("glossary#{}\n", term.to_lowercase().replace(' ', "-"));
-        assert!(
-            said.starts_with(&format!("## {term}\n")) || said.contains(&address),
-            "{term}: {said}"
-        );
+        assert!(said.starts_with(&format!("## {term}\n")), "{term}: {said}");
     }
 }
 
@@ -86,20 +82,22 @@ fn a_synonym_and_a_hyphen_find_the_heading() {
     assert_contains!(project.stdout("explain scale"), "## Add a peer\n\nRaise");
     assert_contains!(
         project.stdout("explain connection-profile"),
-        "clients#connection-profiles"
+        "## Connection profiles"
     );
 }
 
 #[test]
-fn several_matches_are_listed_with_commands_that_print_one_each() {
+fn the_best_match_is_printed_and_the_next_ones_are_named() {
     let project = Project::empty();
-    let list = project.stdout("explain namespace");
-    assert_contains!(list, "production#one-namespace-per-organization");
-    assert_contains!(list, "values#namespaces");
-    for command in list.lines().skip(1) {
-        assert_lacks!(
-            project.stdout(command.trim_start_matches("  fabkube ")),
-            "Several sections"
-        );
+    let ran = project.ok("explain how do I upgrade the version of Fabric");
+    assert!(ran.stdout.starts_with("# Upgrade Fabric\n"), "{ran:?}");
+    let commands: Vec<_> = ran
+        .stderr
+        .lines()
+        .filter_map(|line| line.strip_prefix("  fabkube "))
+        .collect();
+    assert_eq!(commands.len(), 5);
+    for command in commands {
+        assert_eq!(project.stderr(command), "");
     }
 }
