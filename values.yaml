@@ -327,7 +327,7 @@ couchdb:
     # The name of your Secret with the keys `username` and `password` (type kubernetes.io/basic-auth), in the peer's namespace.
     existingSecret: ""
 
-# Kafka, for channels that are ordered by Kafka (Fabric up to 2.5). The brokers' names come from configtx.yaml (`fabkube explain kafka`).
+# Kafka, for channels that are ordered by Kafka (Fabric up to 2.5). The brokers' names come from configtx.yaml (`fabkube explain orderers#kafka-orderers`).
 kafka:
   # `true`: deploy Kafka and ZooKeeper. `false`: someone else runs the brokers in configtx.yaml.
   create: true
