@@ -148,6 +148,8 @@ fn importance(section: &Section) -> f64 {
         "problems" | "architecture" | "reconciler" | "backup-format" => 0.55,
         "cli" | "glossary" | "values" => 0.7,
         path if path.contains('.') => 0.7,
+        // A whole page answers more than one of its special cases.
+        _ if !section.address.contains('#') => 1.2,
         _ => 1.0,
     }
 }

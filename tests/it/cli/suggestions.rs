@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 /// Commands that need no options, or that a sentence only names.
 const ALWAYS_LITERAL: &[&str] = &[
+    "fabkube --help",
     "fabkube explain",
     "fabkube init",
     "fabkube templates list",

@@ -77,7 +77,7 @@ fn a_schedule_renews_only_what_is_due_and_keeps_check_quiet() {
         let mut calendar = Calendar::rendered(&format!("{lifetime}d"));
         // The lock file has the end of each user's certificate.
         let lock_of = |project: &Project| {
-            crate::support::without_lines(&project.read("fabkube.lock"), "- 20")
+            crate::support::without_lines(&project.read("fabkube.lock"), "- \"20")
         };
         let lock = lock_of(&calendar.project);
         for _ in 0..2 {

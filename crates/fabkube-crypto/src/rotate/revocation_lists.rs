@@ -139,6 +139,7 @@ fn sign_list(
         .iter()
         .flat_map(|revocation| &revocation.certificates)
         .filter(|certificate| serials.contains(&certificate.serial))
+        .filter(|certificate| stored_org.msp.has_issued(certificate, Usage::Identity))
         .all(|certificate| certificate.is_issued_by(&issuer.certificate));
     if !is_issuer_of_all {
         return Err(refusal("another CA has issued it").help(revoke_at_ca_help()));

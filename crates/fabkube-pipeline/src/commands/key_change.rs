@@ -73,7 +73,7 @@ impl<'a> KeyChange<'a> {
                 let old_lock = lock_file::load(project, &mut Problems::new())?;
                 let mut lock = old_lock.clone();
                 fabkube_crypto::record_stored_users(network, store, &mut lock)?;
-                if lock != old_lock {
+                if lock != old_lock && problems.stop_on_errors().is_ok() {
                     lock.save(&project.lock_file())?;
                 }
 
