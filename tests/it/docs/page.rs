@@ -180,7 +180,12 @@ impl Terminal {
             Action::Write { file, text } => {
                 let path = self.dir.join(file);
                 fs::create_dir_all(path.parent().unwrap()).unwrap();
-                fs::write(path, text).unwrap();
+                // A page shows only the settings of its topic, but a network must keep its name.
+                let lock = fs::read_to_string(self.dir.join("fabkube.lock")).unwrap_or_default();
+                let name = lock.lines().find_map(|line| line.strip_prefix("network: "));
+                let name = name.filter(|_| file == "values.yaml" && !text.contains("network:"));
+                let setting = name.map(|name| format!("network: {{name: {name}}}\n"));
+                fs::write(path, text.clone() + &setting.unwrap_or_default()).unwrap();
             }
             Action::Edit { file, old, new } => {
                 let path = self.dir.join(file);

@@ -112,7 +112,7 @@ fn an_unknown_key_may_come_from_a_newer_fabkube() {
 
 #[test]
 fn a_deleted_administrator_must_be_revoked() {
-    const BOB: &str = "orgs: {Org1: {users: {bob: {role: admin}, eve: {}}}}\n";
+    const BOB: &str = "orgs: {Org1: {users: {bob: {role: admin}}}}\n";
 
     for home in HOMES {
         let project = network(home, "");
