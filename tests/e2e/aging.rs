@@ -9,13 +9,12 @@ use std::time::Duration;
 
 const GATEWAY: &str = "org1-peer-gateway-svc";
 
-/// One peer that stops quickly, and a pod for clients.
+/// One peer, and a pod for clients.
 fn small_network(name: &str) -> Network {
     let mut files = Files {
         orgs: [(1, 1)].into(),
         ..Files::default()
     };
-    files.values["peer"]["terminationGracePeriodSeconds"] = 1.into();
     files.values["cli"]["enabled"] = true.into();
     Network::piped(name, files)
 }

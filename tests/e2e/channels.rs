@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 /// Two channels with the same version of `store`, and different collections. Only `trade` needs
 /// `Init`.
 fn files() -> Files {
-    images::chaincode("tests/chaincode", &["store:1.0", "store:2.0"]);
+    images::store();
     let collection = |name: &str| {
         let members = "OR('Org1MSP.member', 'Org2MSP.member')";
         json!([{"name": name, "policy": members, "memberOnlyRead": true, "memberOnlyWrite": false}])

@@ -15,6 +15,8 @@ pub struct Client<'a>(&'a Network);
 /// Two peers with `store`, and the Secret of the client's user in the namespace of this network.
 pub fn files(network: &str) -> Files {
     let mut files = store_files(2);
+    // This is the default of Kubernetes.
+    files.values["peer"]["terminationGracePeriodSeconds"] = 30.into();
     files.values["orgs"]["org1.example.com"]["users"]["shop"] =
         json!({"secretNamespace": format!("e2e-{network}")});
     files

@@ -5,11 +5,10 @@ use crate::network::Network;
 use serde_json::json;
 
 pub fn long_patch_set_and_revert() {
-    let mut files = Files {
+    let files = Files {
         orgs: [(1, 2)].into(),
         ..Files::default()
     };
-    files.values["peer"]["terminationGracePeriodSeconds"] = 1.into();
     let mut network = Network::piped("everyday", files);
     network.transact("first");
 

@@ -157,9 +157,9 @@ pub fn long_histories_with_fabric_3_1_and_couchdb() {
 }
 
 fn run(name: &str, mut files: Files, first_seed: u64) {
-    images::chaincode("tests/chaincode", &["holders:1.0"]);
+    images::store();
     files.chaincode["name"] = "store".into();
-    files.chaincode["image"] = "holders:1.0".into();
+    files.chaincode["image"] = "store:1.0".into();
     files.writers = "member";
     files.orgs.insert(2, 0);
     files.signature_policies = vec![

@@ -8,6 +8,10 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::{LazyLock, Once};
 
+/// The tag of a `fabric-tools` with jq 1.7, which starts several times as fast as jq 1.6 in the
+/// default image. The README, the guides and `scenarios::with_scripts` keep the default.
+pub const FAST_TOOLS: &str = "2.5.17";
+
 /// Gives the cluster an image, such as `store:1.0`, that starts a program of this machine.
 pub fn pack(image: &str, program: &Path) {
     let command = std::env::var("FABKUBE_PACK").unwrap_or(format!("{REPOSITORY}/tests/e2e/pack"));
@@ -20,7 +24,7 @@ pub fn pack(image: &str, program: &Path) {
 }
 
 /// Builds the Go module in a folder of the repository, and packs it under each name.
-pub fn chaincode(folder: &str, images: &[&str]) {
+fn chaincode(folder: &str, images: &[&str]) {
     let scratch = tempfile::tempdir().unwrap();
     let program = scratch.path().join("chaincode");
     run(Command::new("go")
@@ -38,6 +42,12 @@ pub fn chaincode(folder: &str, images: &[&str]) {
 pub fn assets() {
     static PACKED: Once = Once::new();
     PACKED.call_once(|| chaincode("samples/app/chaincode", &["assets:1.0", "assets:2.0"]));
+}
+
+/// Packs the chaincode of `tests/chaincode` as `store:1.0` and `store:2.0`.
+pub fn store() {
+    static PACKED: Once = Once::new();
+    PACKED.call_once(|| chaincode("tests/chaincode", &["store:1.0", "store:2.0"]));
 }
 
 /// Packs the program under test, and returns the value of `fabkube.image`. Its tag is a digest of

@@ -1,6 +1,7 @@
 //! Deploys a project whose files a test generates from [`Files`].
 
 use crate::files::Files;
+use crate::images::FAST_TOOLS;
 use crate::process::{eventually, within};
 use crate::project::Project;
 use crate::watch::Watch;
@@ -68,8 +69,17 @@ impl Network {
 
     pub fn write(&self) {
         let mut files = self.files.clone();
+        let values = &mut files.values;
         if self.way == Way::Image {
-            files.values["fabkube"]["image"] = crate::images::fabkube();
+            values["fabkube"]["image"] = crate::images::fabkube();
+        }
+        if values.get("fabkube").is_none() && values.get("jobs").is_none() {
+            values["jobs"]["image"]["tag"] = FAST_TOOLS.into();
+        }
+        // Only a client that must not lose a call needs the ten seconds in which a peer stops.
+        let grace_period = &mut values["peer"]["terminationGracePeriodSeconds"];
+        if grace_period.is_null() {
+            *grace_period = 1.into();
         }
         files.write(self.dir(), &self.name);
     }

@@ -5,12 +5,10 @@ use crate::images;
 use crate::network::Network;
 use crate::process::within;
 use serde_json::json;
-use std::sync::Once;
 
 /// One org with the chaincode of `tests/chaincode`, which its peers may call themselves.
 pub fn store_files(peers: u32) -> Files {
-    static PACKED: Once = Once::new();
-    PACKED.call_once(|| images::chaincode("tests/chaincode", &["store:1.0"]));
+    images::store();
     Files {
         orgs: [(1, peers)].into(),
         writers: "member",

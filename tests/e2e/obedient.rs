@@ -69,7 +69,6 @@ impl Network {
 pub fn long_advice_loses_no_data() {
     let mut files = store_files(1);
     files.orderers = vec![0, 1, 2];
-    files.values["peer"]["terminationGracePeriodSeconds"] = 1.into();
     let mut network = Network::piped("obedient", files);
     network.sh("fabkube chaincode invoke store hide deals price 42");
     network.put("first");

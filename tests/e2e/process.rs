@@ -4,6 +4,7 @@ use crate::page::assert_no_breakdown;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::thread;
 use std::time::{Duration, Instant};
 
 pub const REPOSITORY: &str = env!("CARGO_MANIFEST_DIR");
@@ -33,6 +34,20 @@ pub fn run(command: &mut Command) -> Result<String, String> {
         return Ok(stdout);
     }
     Err(format!("{}\n{stdout}{stderr}", output.status))
+}
+
+/// Does `work`, and logs its script if that takes long, which shows where a test spends its time.
+pub fn timed<T>(script: &str, work: impl FnOnce() -> T) -> T {
+    let start = Instant::now();
+    let result = work();
+    let seconds = start.elapsed().as_secs();
+    if seconds >= 5 {
+        let words: Vec<&str> = script.split_whitespace().take(20).collect();
+        let test = thread::current();
+        let name = test.name().unwrap_or("client");
+        eprintln!("{name}: {seconds}s for {}", words.join(" "));
+    }
+    result
 }
 
 /// `fabkube connect` listens on the same ports for all networks, also those of another run.
@@ -67,6 +82,6 @@ pub fn within<T>(seconds: u64, mut attempt: impl FnMut() -> Result<T, String>) -
             Ok(value) => return value,
             Err(reason) => assert!(start.elapsed().as_secs() < seconds, "{reason}"),
         }
-        std::thread::sleep(Duration::from_secs(2));
+        thread::sleep(Duration::from_secs(2));
     }
 }

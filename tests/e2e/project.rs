@@ -1,13 +1,12 @@
 //! The project of a test: a folder, a terminal in it, and namespaces in the cluster.
 
 use crate::page::{Action, Step, Terminal};
-use crate::process::{lock_ports, program, run, search_path, within, write_admin_script};
+use crate::process::{lock_ports, program, run, search_path, timed, within, write_admin_script};
 use serde_json::Value;
 use std::cell::Cell;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Instant;
 
 /// Limits the time of each command: `status --wait` and `apply` stop if a pod cannot run, but may
 /// otherwise wait much longer. Before a plain `apply` or pipe, it compares `diff` with `plan`.
@@ -126,8 +125,8 @@ impl Project {
 
     /// Runs commands as if a page had them. Both results contain stdout and stderr.
     pub fn try_sh(&mut self, script: &str) -> Result<String, String> {
-        self.terminal
-            .run(&format!("{WRAPPER}\n{}", as_typed(script)))
+        let typed = format!("{WRAPPER}\n{}", as_typed(script));
+        timed(script, || self.terminal.run(&typed))
     }
 
     #[track_caller]
@@ -143,7 +142,8 @@ impl Project {
 
     /// Runs commands in a subshell. Returns their stdout, or else all of their output.
     pub fn stdout(&self, script: &str) -> Result<String, String> {
-        run(&mut self.terminal.subshell(script)).map_err(|output| format!("{script}: {output}"))
+        timed(script, || run(&mut self.terminal.subshell(script)))
+            .map_err(|output| format!("{script}: {output}"))
     }
 
     /// The stdout of commands that print JSON.
@@ -174,7 +174,6 @@ impl Project {
     }
 
     pub fn follow_verbatim(&mut self, step: &Step) {
-        let start = Instant::now();
         match &step.action {
             Action::Run {
                 script,
@@ -182,7 +181,6 @@ impl Project {
             } => self.sh_verbatim(script),
             _ => self.terminal.follow(step),
         };
-        eprintln!("{}: done after {:.0?}", step.place, start.elapsed());
     }
 
     /// Runs Fabric's programs as an administrator, outside the project. Returns their stdout.
@@ -307,7 +305,7 @@ pub fn open_terminal(folder: &Path) -> Terminal {
 
 #[track_caller]
 pub fn sh(terminal: &mut Terminal, script: &str) -> String {
-    match terminal.run(&format!("{WRAPPER}\n{script}")) {
+    match timed(script, || terminal.run(&format!("{WRAPPER}\n{script}"))) {
         Ok(output) => output,
         Err(output) => panic!("`{script}` failed in {}:\n{output}", terminal.dir.display()),
     }

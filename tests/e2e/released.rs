@@ -3,14 +3,13 @@
 #[path = "../it/released/steps.rs"]
 mod steps;
 
-use crate::nodes::store_files;
+use crate::images;
 use crate::process::{REPOSITORY, within};
 use crate::project::Project;
 
 pub fn upgrade_and_restore() {
     let mut project = Project::new("released", "e2e-released");
-    // This packs the image of `store`.
-    store_files(1);
+    images::store();
     project.sh(&format!(
         "NS=e2e-released FROZEN='{REPOSITORY}/tests/released/e23d8c803'
         cp -R \"$FROZEN/network/.\" .

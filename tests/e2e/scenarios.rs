@@ -45,11 +45,10 @@ fn run_all(name: &str, way: Way, fabric: &'static str) {
         orgs: [(1, 2)].into(),
         ..Files::default()
     };
-    // This image has jq 1.7. The other tests run the scripts in the default image, with jq 1.6.
+    // The scripts run in their default image.
     if way == Way::Scripts {
-        files.values["jobs"]["image"]["tag"] = "2.5.17".into();
+        files.values["jobs"] = json!({});
     }
-    files.values["peer"]["terminationGracePeriodSeconds"] = 1.into();
     files.chaincode["initRequired"] = true.into();
     files.chaincode["initArguments"] = json!(["Create", "first", "Ada"]);
     files.chaincode["sequence"] = 2.into();

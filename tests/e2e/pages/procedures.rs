@@ -1,7 +1,6 @@
 //! A project from `fabkube init`, whose owner follows pages.
 
 use crate::images;
-use crate::nodes::store_files;
 use crate::page::{Action, Step};
 use crate::process::within;
 use crate::project::{Project, as_typed};
@@ -23,8 +22,7 @@ impl Project {
         let name = format!("page-{name}");
         let mut project = Self::new(&name, &format!("e2e-{name}"));
         project.sh(&format!("NS=e2e-{name}; mkdir $NS; cd $NS"));
-        // This packs the image of `store`.
-        store_files(1);
+        images::store();
         project
     }
 
@@ -35,6 +33,7 @@ impl Project {
             "fabkube init --org Org1 --database leveldb --chaincode store=store:1.0 {options}"
         ));
         project.set(VALUES);
+        project.set(&format!("jobs: {{image: {{tag: {}}}}}", images::FAST_TOOLS));
         // The tests query the chaincode inside each peer, with that peer's identity.
         project.replace("configtx.yaml", "MSP.client')", "MSP.member')");
         let members = if options.contains("Org2") {

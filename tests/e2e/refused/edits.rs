@@ -26,7 +26,6 @@ pub fn original_files(addressing: &str) -> Files {
     };
     files.values["addressing"] = addressing.into();
     files.values["networkPolicies"]["enabled"] = (addressing == "domain").into();
-    files.values["peer"]["terminationGracePeriodSeconds"] = 1.into();
     // The second orderer has a port that its Service offers only while the files name it.
     files
         .replacements

@@ -69,7 +69,7 @@ fn company(name: &str, number: u32) -> Network {
     let expose = json!({"type": "nodePort", "host": machine});
     network.files.values = json!({
         "nodePorts": {"range": format!("316{number}0-316{number}9")},
-        "peer": {"stateDatabase": "leveldb", "expose": expose, "terminationGracePeriodSeconds": 2},
+        "peer": {"stateDatabase": "leveldb", "expose": expose},
         "orderer": {"expose": expose},
     });
     network.write();
