@@ -137,9 +137,7 @@ pub fn long_job_killed_after_each_mark_and_join() {
     render_with_timeout(&mut network, "3s", "edited");
 
     let result_of = |commands: &str| {
-        network.sh(&format!(
-            "pipe() {{ kubectl apply --openapi-patch=false -f ../$1; }}\n{commands}"
-        ));
+        network.sh(&format!("pipe() {{ kubectl apply -f ../$1; }}\n{commands}"));
         eventually(|| network.jobs_result().ok_or("a Job runs".into()))
     };
     // Three volumes are marked, and then each of the three nodes joins both channels.

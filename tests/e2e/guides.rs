@@ -9,6 +9,8 @@ use serde_json::{Value, json};
 
 pub fn readme() {
     let mut project = Project::new("readme", "demo-fabric");
+    // This test runs kubectl without the options that make it faster.
+    project.sh("unset -f kubectl");
     // The program under test is already built.
     project.terminal.stand_in("cargo", "");
     project.sh(&format!(

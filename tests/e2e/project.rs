@@ -53,6 +53,16 @@ unprotect() {
   done
 }"#;
 
+/// kubectl computes the same patches from its built-in types, and then a pipe over a running network
+/// costs one second of CPU instead of seven. Go programs also start faster with fewer collections.
+const FAST_KUBECTL: &str = r#"GOGC=400
+kubectl() {
+  if [[ $1 == apply ]]; then set -- "$@" --openapi-patch=false; fi
+  # A page ends this command by its process ID.
+  if [[ " $* " == *' port-forward '* ]]; then exec kubectl "$@"; fi
+  command kubectl "$@"
+}"#;
+
 /// What a reader puts in place of the pages' examples, and answers to questions.
 const REPLACEMENTS: &[(&str, &str)] = &[
     ("NAMESPACE", "$NS"),
@@ -288,7 +298,8 @@ pub fn open_terminal(folder: &Path) -> Terminal {
     let mut variables = format!(
         "PATH=${{PATH%%:*}}:'{}'
         GIT_AUTHOR_NAME=Ada GIT_COMMITTER_NAME=Ada EMAIL=ada@example.com
-        XDG_CONFIG_HOME=~/.config XDG_CACHE_HOME=~/.cache\n",
+        XDG_CONFIG_HOME=~/.config XDG_CACHE_HOME=~/.cache
+        {FAST_KUBECTL}\n",
         search_path()
     );
     if std::env::var_os("FABKUBE_PACK").is_some() {
