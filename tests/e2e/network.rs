@@ -40,7 +40,8 @@ impl Network {
         let name = format!("e2e-{name}");
         project.label = format!("app.kubernetes.io/part-of={name}");
         project.sh(&format!(
-            "NS={name} OWN={}; mkdir $NS; cd $NS; kubectl delete namespace -l $OWN",
+            "NS={name} OWN={}; mkdir $NS; cd $NS
+            delete_namespaces -l $OWN; kubectl delete namespace -l $OWN",
             project.label
         ));
 

@@ -36,13 +36,17 @@ thread_local! {
 }
 
 /// `delete_namespaces` is like `kubectl delete namespace`, but does not wait, and also deletes
-/// protected volume claims. `unprotect` takes the finalizer from the claims of a namespace.
+/// protected volume claims and held pods. `unprotect` takes the finalizer from the claims of a
+/// namespace.
 const DELETE_NAMESPACES: &str = r#"delete_namespaces() {
   local namespace
   for namespace in $(kubectl get namespace "$@" --ignore-not-found -o name); do
     kubectl delete $namespace --wait=false
     kubectl -n ${namespace#*/} delete pvc --all --wait=false
     unprotect ${namespace#*/}
+    for pod in $(kubectl -n ${namespace#*/} get pods -o 'jsonpath={.items[?(@.metadata.finalizers)].metadata.name}'); do
+      kubectl -n ${namespace#*/} patch pod $pod --type merge -p '{"metadata": {"finalizers": []}}' || true
+    done
   done
 }
 unprotect() {
