@@ -2,19 +2,15 @@
 
 use crate::files::Files;
 use crate::network::Network;
-use crate::process::{eventually, within};
+use crate::process::{beside_client, eventually, within};
 use serde_json::json;
-use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 const GATEWAY: &str = "org1-peer-gateway-svc";
 
 /// One peer, and a pod for clients.
 fn small_network(name: &str) -> Network {
-    let mut files = Files {
-        orgs: [(1, 1)].into(),
-        ..Files::default()
-    };
+    let mut files = Files::one_org(1);
     files.values["cli"]["enabled"] = true.into();
     Network::piped(name, files)
 }
@@ -129,25 +125,13 @@ fn age(network: &mut Network, step: &str) {
 fn apply_with_client(network: &Network, step: &str) {
     network.write();
     network.sh("fabkube render");
-    let assets = std::thread::scope(|scope| {
-        // A panic also drops the sender, which stops the client.
-        let (running, stopped) = channel::<()>();
-        let client = scope.spawn(move || {
-            let mut assets = Vec::new();
-            loop {
-                let asset = format!("{step}-{}", assets.len());
-                eventually(|| create(network, &asset));
-                assets.push(asset);
-                if stopped.recv_timeout(Duration::from_secs(10)) != Err(RecvTimeoutError::Timeout) {
-                    return assets;
-                }
-            }
-        });
-        network.sh("fabkube apply --yes --allow-destructive --timeout 900s");
-        drop(running);
-        client.join().unwrap()
-    });
-    for asset in assets {
+    let calls = beside_client(
+        10,
+        |number| drop(eventually(|| create(network, &format!("{step}-{number}")))),
+        || drop(network.sh("fabkube apply --yes --allow-destructive --timeout 900s")),
+    );
+    for number in 0..calls {
+        let asset = format!("{step}-{number}");
         within(60, || call(network, "query", &["Read", &asset]));
     }
 }

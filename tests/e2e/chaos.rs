@@ -3,10 +3,8 @@
 use crate::images;
 use crate::network::Network;
 use crate::nodes::store_files;
-use crate::process::within;
+use crate::process::{beside_client, within};
 use serde_json::json;
-use std::sync::mpsc::{RecvTimeoutError, channel};
-use std::time::Duration;
 
 pub fn long_operator_and_scheduled_backup() {
     let mut files = store_files(2);
@@ -19,15 +17,19 @@ pub fn long_operator_and_scheduled_backup() {
     network.sh("kubectl -n $NS rollout status deployment/$NS-operator --timeout 5m");
     network.put("first");
 
-    let keys = with_client(&network, || {
+    let put = |number| {
+        let call = format!("fabkube chaincode invoke store put call{number} Ada --timeout 15s");
+        within(300, || network.try_sh(&call));
+    };
+    let calls = beside_client(1, put, || {
         harm(&network, "orderer-orderer0", "peer");
         harm(&network, "org1-peer0", "orderer");
     });
     network.put("healed");
-    assert_has_all(&network, &keys);
+    assert_has_all(&network, calls);
 
     restore_scheduled_backup(&network);
-    assert_has_all(&network, &keys);
+    assert_has_all(&network, calls);
 }
 
 /// Empties a node, and kills the operator and all pods of a component while it recovers.
@@ -39,32 +41,11 @@ fn harm(network: &Network, node: &str, component: &str) {
     network.sh("fabkube status --wait --timeout 5m");
 }
 
-/// Runs `work` beside a client that retries. Returns the keys whose writes were acknowledged.
-fn with_client(network: &Network, work: impl FnOnce()) -> Vec<String> {
-    std::thread::scope(|scope| {
-        // A panic also drops the sender, which stops the client.
-        let (running, stopped) = channel::<()>();
-        let client = scope.spawn(move || {
-            let mut keys = Vec::new();
-            while stopped.recv_timeout(Duration::from_secs(1)) == Err(RecvTimeoutError::Timeout) {
-                let key = format!("call{}", keys.len());
-                let call = format!("fabkube chaincode invoke store put {key} Ada --timeout 15s");
-                within(300, || network.try_sh(&call));
-                keys.push(key);
-            }
-            keys
-        });
-        work();
-        drop(running);
-        client.join().unwrap()
-    })
-}
-
 #[track_caller]
-fn assert_has_all(network: &Network, keys: &[String]) {
-    assert!(!keys.is_empty());
+fn assert_has_all(network: &Network, calls: usize) {
     let stored = within(60, || network.try_store("org1-peer0", &["all"]));
-    for key in keys {
+    for number in 0..calls {
+        let key = format!("call{number}");
         assert!(stored.contains(&format!("\"{key}\"")), "{key} is lost");
     }
     network.peers_answer(&["all"], &stored);

@@ -5,10 +5,7 @@ use crate::network::Network;
 use serde_json::json;
 
 pub fn long_patch_set_and_revert() {
-    let files = Files {
-        orgs: [(1, 2)].into(),
-        ..Files::default()
-    };
+    let files = Files::one_org(2);
     let mut network = Network::piped("everyday", files);
     network.transact("first");
 

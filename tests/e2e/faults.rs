@@ -8,13 +8,6 @@ use std::collections::BTreeSet;
 
 const TIMEOUT: &str = "/groups/Orderer/values/BatchTimeout/value/timeout";
 
-fn one_peer() -> Files {
-    Files {
-        orgs: [(1, 1)].into(),
-        ..Files::default()
-    }
-}
-
 /// Kills the Job as soon as it logs a step that is not in `seen`, and returns that step. `None` if
 /// the Job is done first.
 fn kill_after_step(network: &Network, seen: &mut BTreeSet<String>) -> Option<String> {
@@ -43,7 +36,7 @@ fn kill_after_step(network: &Network, seen: &mut BTreeSet<String>) -> Option<Str
 }
 
 pub fn long_job_killed_after_each_step() {
-    let mut network = Network::new("killed", one_peer());
+    let mut network = Network::new("killed", Files::one_org(1));
     let run = |network: &Network| {
         let mut seen = BTreeSet::new();
         while kill_after_step(network, &mut seen).is_some() {}
@@ -68,7 +61,7 @@ pub fn long_job_killed_after_each_step() {
 }
 
 pub fn long_two_pipes_and_a_change_by_hand() {
-    let mut network = Network::piped("hand", one_peer());
+    let mut network = Network::piped("hand", Files::one_org(1));
     for (seconds, second) in [(0, "200ms"), (4, "120ms")] {
         network.files.timeout = "110ms".into();
         network.start_pipe().unwrap();
@@ -116,7 +109,7 @@ pub fn long_channels_get_different_edits() {
     let channels = ["trade", "two", "three", "four", "five"];
     let mut files = Files {
         channels: channels.into(),
-        ..one_peer()
+        ..Files::one_org(1)
     };
     files.chaincode["channels"] = channels.iter().map(|name| json!({"name": name})).collect();
     let mut network = Network::piped("parallel", files);
@@ -139,7 +132,7 @@ pub fn long_channels_get_different_edits() {
 
 /// All Jobs have the same files, so only the cluster can tell them that there is work.
 pub fn long_same_files_after_each_surprise() {
-    let mut network = Network::piped("surprises", one_peer());
+    let mut network = Network::piped("surprises", Files::one_org(1));
     let assert_job_resets_timeout = |network: &Network| {
         assert_eq!(network.config().pointer(TIMEOUT).unwrap(), "150ms");
         network.green();
@@ -149,7 +142,7 @@ pub fn long_same_files_after_each_surprise() {
     network.files.timeout = "150ms".into();
     network.apply("").unwrap();
     network.sh("fabkube backup create friday");
-    network.files = one_peer();
+    network.files = Files::one_org(1);
     assert_job_resets_timeout(&network);
 
     network.sh("fabkube backup restore friday --yes");
@@ -158,7 +151,7 @@ pub fn long_same_files_after_each_surprise() {
     // Like a partner's update, this one leaves no trace in the records.
     network.files.endorsement = "ANY";
     update_by_hand(&network);
-    network.files = one_peer();
+    network.files = Files::one_org(1);
     let height = network.height();
     assert_next_job_refuses(&network, "somebody else may have changed it");
     assert_eq!(network.height(), height);

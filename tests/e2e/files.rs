@@ -81,6 +81,14 @@ impl Files {
         self.chaincode["orgs"] = json!(["Org1"]);
     }
 
+    /// One orderer, and one org with this many peers.
+    pub fn one_org(peers: u32) -> Self {
+        Self {
+            orgs: [(1, peers)].into(),
+            ..Self::default()
+        }
+    }
+
     pub fn bft() -> Self {
         Self {
             fabric: "3.1",

@@ -5,19 +5,8 @@ use crate::network::Network;
 
 const READ: &str = r#"peer chaincode query -C trade -n assets -c '{"Args":["Read","car"]}'"#;
 
-fn one_org(name: &str) -> Network {
-    let orgs = [(1, 1)].into();
-    Network::new(
-        name,
-        Files {
-            orgs,
-            ..Files::default()
-        },
-    )
-}
-
 pub fn apply_new_keys_and_restore() {
-    let mut network = one_org("operations");
+    let mut network = Network::new("operations", Files::one_org(1));
     apply(&mut network);
     network.sh("fabkube backup create friday");
     network.transact("late");

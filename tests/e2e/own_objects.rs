@@ -59,10 +59,7 @@ spec:
 const FOR_JOBS: &str = "{apiVersion: v1, kind: ResourceQuota, metadata: {name: jobs}}";
 
 pub fn long_removed_or_named() {
-    let files = Files {
-        orgs: [(1, 1)].into(),
-        ..Files::default()
-    };
+    let files = Files::one_org(1);
     let network = Network::new("own", files);
     network.sh(&format!(
         "kubectl apply -f - <<<'{DEFINITION}'; kubectl wait crd/mice.e2e.example.com --for condition=Established

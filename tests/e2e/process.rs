@@ -4,6 +4,7 @@ use crate::page::assert_no_breakdown;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -84,4 +85,27 @@ pub fn within<T>(seconds: u64, mut attempt: impl FnMut() -> Result<T, String>) -
         }
         thread::sleep(Duration::from_secs(2));
     }
+}
+
+/// Does `work` beside a client that repeats `call`, with pauses of some seconds. The client numbers
+/// its calls from 0, and makes at least one. Returns how many it has made.
+pub fn beside_client(pause: u64, call: impl Fn(usize) + Send, work: impl FnOnce()) -> usize {
+    thread::scope(|scope| {
+        // A panic also drops the sender, which stops the client.
+        let (running, stopped) = channel::<()>();
+        let client = scope.spawn(move || {
+            let mut calls = 0;
+            loop {
+                call(calls);
+                calls += 1;
+                let pause = Duration::from_secs(pause);
+                if stopped.recv_timeout(pause) != Err(RecvTimeoutError::Timeout) {
+                    return calls;
+                }
+            }
+        });
+        work();
+        drop(running);
+        client.join().unwrap()
+    })
 }

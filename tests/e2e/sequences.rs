@@ -99,10 +99,7 @@ fn state(network: &Network) -> String {
 /// `FABKUBE_SEED` selects other sequences. Each begins where the previous one has ended.
 pub fn long_pipe_agrees_with_apply() {
     let mut rng = Rng::with_seed(test_sampling::seed());
-    let files = Files {
-        orgs: [(1, 2)].into(),
-        ..Files::default()
-    };
+    let files = Files::one_org(2);
     let mut piped = Network::piped("piped", files.clone());
     let mut applied = Network::new("applied", files);
     applied.apply("").unwrap();

@@ -7,10 +7,7 @@ use crate::{leftovers, needs};
 
 pub fn long_typo_and_rollback() {
     needs::program("helm");
-    let mut files = Files {
-        orgs: [(1, 1)].into(),
-        ..Files::default()
-    };
+    let mut files = Files::one_org(1);
     files.values["namespaces"]["create"] = false.into();
     let mut network = Network::new("helm", files);
     let installed = upgrade(&network);

@@ -1,11 +1,9 @@
 //! Writes public and private data, and reads the network with Fabric's `peer`.
 
 use super::Project;
-use crate::process::{program, run, within};
+use crate::process::{beside_client, program, run, within};
 use serde_json::Value;
 use std::process::Command;
-use std::sync::mpsc::{RecvTimeoutError, channel};
-use std::time::Duration;
 
 impl Project {
     /// Writes a new key, as public and as private data, and waits until each peer has it.
@@ -106,30 +104,17 @@ impl Project {
     }
 
     /// Does `work` beside a client that retries each call for a minute, and returns their number.
-    /// With the arguments `put key`, it calls `put key1 Ada`, `put key2 Ada`, and so on.
-    pub fn with_calls(&mut self, arguments: &str, work: impl FnOnce(&mut Self)) -> u32 {
+    /// With the arguments `put key`, it calls `put key0 Ada`, `put key1 Ada`, and so on.
+    pub fn with_calls(&mut self, arguments: &str, work: impl FnOnce(&mut Self)) -> usize {
         let dir = self.dir().to_owned();
-        let calls = std::thread::scope(|scope| {
-            // A panic also drops the sender, which stops the client.
-            let (running, stopped) = channel::<()>();
-            let client = scope.spawn(move || {
-                let mut calls = 0;
-                while stopped.recv_timeout(Duration::from_secs(2)) == Err(RecvTimeoutError::Timeout)
-                {
-                    calls += 1;
-                    let call =
-                        format!("chaincode invoke --timeout 10s store {arguments}{calls} Ada");
-                    let mut fabkube = Command::new(program());
-                    fabkube.current_dir(&dir).args(call.split(' '));
-                    within(60, || run(&mut fabkube));
-                }
-                calls
+        let call = move |number| {
+            let call = format!("chaincode invoke --timeout 10s store {arguments}{number} Ada");
+            within(60, || {
+                run(Command::new(program())
+                    .current_dir(&dir)
+                    .args(call.split(' ')))
             });
-            work(self);
-            drop(running);
-            client.join().unwrap()
-        });
-        assert_ne!(calls, 0);
-        calls
+        };
+        beside_client(2, call, || work(self))
     }
 }

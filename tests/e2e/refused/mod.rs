@@ -114,10 +114,7 @@ pub fn long_two_edits_in_a_row() {
 
 pub fn long_apply_finishes_reverted_renames() {
     for addressing in ["domain", "service"] {
-        let mut files = Files {
-            orgs: [(1, 1)].into(),
-            ..Files::default()
-        };
+        let mut files = Files::one_org(1);
         files.values["addressing"] = addressing.into();
         let mut network = Network::new(&format!("revert-{addressing}"), files.clone());
         network.apply("").unwrap();
@@ -145,10 +142,7 @@ pub fn long_apply_finishes_reverted_renames() {
 }
 
 pub fn long_apply_replaces_the_org_of_the_orderers() {
-    let files = Files {
-        orgs: [(1, 1)].into(),
-        ..Files::default()
-    };
+    let files = Files::one_org(1);
     let mut network = Network::piped("new-orderer-org", files);
     network.transact("car");
 
@@ -168,13 +162,7 @@ pub fn long_apply_replaces_the_org_of_the_orderers() {
 }
 
 pub fn long_apply_finishes_edits_of_orderers() {
-    let mut network = Network::new(
-        "renamed",
-        Files {
-            orgs: [(1, 1)].into(),
-            ..Files::default()
-        },
-    );
+    let mut network = Network::new("renamed", Files::one_org(1));
     network.sh("cryptogen generate --config crypto-config.yaml");
     network.green();
     network.transact("car");
