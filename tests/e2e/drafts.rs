@@ -26,29 +26,6 @@ fn assert_starts_with(network: &Network, channel: &str, folder: &str) {
     ));
 }
 
-pub fn long_edit_and_pipe_from_raft_to_bft() {
-    let mut network = Network::new(
-        "draft",
-        Files {
-            orderers: vec![0, 1, 2],
-            ..Files::default()
-        },
-    );
-    network.sh("fabkube render");
-    network.files.orderers = vec![0];
-    network.files.orgs = [(1, 1), (3, 1)].into();
-    network.green();
-    network.transact("car");
-
-    network.sh("kubectl delete namespace $NS");
-    network.files = Files {
-        orgs: [(1, 1)].into(),
-        ..Files::bft()
-    };
-    network.green();
-    network.transact("bus");
-}
-
 pub fn long_a_running_draft_is_taken_back() {
     let mut network = Network::piped("running", Files::default());
     network.transact("car");

@@ -106,7 +106,8 @@ pub fn long_two_pipes_and_a_change_by_hand() {
 
 /// The Job compares the last four channels at the same time.
 pub fn long_channels_get_different_edits() {
-    let channels = ["trade", "two", "three", "four", "five"];
+    // The scripts must not confuse the name `config` with their own files.
+    let channels = ["trade", "two", "config", "four", "five"];
     let mut files = Files {
         channels: channels.into(),
         ..Files::one_org(1)

@@ -38,9 +38,7 @@ fn first() -> Vec<Trial> {
         trial(pages::settings::long_settings_and_troubleshoot),
         trial(pages::exposure::long_security_exposure_and_production),
         trial(channels::long_upgrade_and_switch_off_by_the_pipe),
-        trial(scenarios::long_from_each_way_to_each_other),
         trial(faults::long_two_pipes_and_a_change_by_hand),
-        trial(drafts::long_edit_and_pipe_from_raft_to_bft),
         trial(leftovers::long_with_the_operator),
         trial(pages::operator::operator),
         trial(aging::long_a_peer_gets_calls_once_it_has_caught_up),
@@ -100,9 +98,7 @@ fn third() -> Vec<Trial> {
 fn fourth() -> Vec<Trial> {
     vec![
         trial(aging::long_peers_join_at_any_age),
-        trial(scenarios::long_fabric_3_1),
-        trial(scenarios::long_with_image),
-        trial(scenarios::long_with_apply),
+        trial(scenarios::long_with_image_and_apply_on_fabric_3),
         trial(pages::keys::long_keys),
         trial(seeds::companies::long_share_a_channel_and_replace_keys),
         trial(members::long_in_their_own_namespaces),

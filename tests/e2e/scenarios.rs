@@ -1,71 +1,87 @@
-//! One list of scenarios for all ways to deploy: everyday edits with their undo, and mistakes.
+//! Scenarios for all ways to deploy: everyday edits with their undo, and mistakes.
 
 use crate::files::Files;
+use crate::network::Way::{Apply, Image, Scripts};
 use crate::network::{Network, Way};
 use crate::process::within;
 use serde_json::{Value, json};
+use std::any::type_name_of_val;
 use std::time::Duration;
 
-/// Each continues in the network that the previous one has left.
-type Scenario = fn(&mut Network);
-
-const SCENARIOS: [(&str, Scenario); 10] = [
-    ("init", init),
-    ("configuration", configuration),
-    ("chaincode", chaincode),
-    ("renewal", renewal),
-    ("wrong setting", wrong_setting),
-    ("missing orderer", missing_orderer),
-    ("missing rights", missing_rights),
-    ("restored claims", restored_claims),
-    ("organization", organization),
-    ("snapshot", snapshot),
-];
-
 pub fn with_scripts() {
-    run_all("scripts", Way::Scripts, "2.5.17");
+    let mut files = scenario_files("2.5.17");
+    // The scripts run in their default image.
+    files.values["jobs"] = json!({});
+    let network = &mut start("scripts", Scripts, files);
+    play(network, Scripts, init);
+    play(network, Scripts, configuration);
+    play(network, Scripts, chaincode);
+    play(network, Scripts, renewal);
+    play(network, Scripts, wrong_orderer_setting);
+    play(network, Scripts, wrong_peer_setting);
+    // Only before Fabric 3 does such a peer become ready.
+    play(network, Apply, wrong_peer_setting);
+    play(network, Scripts, missing_orderer);
+    play(network, Scripts, missing_rights);
+    play(network, Scripts, restored_claims);
+    play(network, Scripts, organization);
+    play(network, Scripts, snapshot);
+    // Most scenarios edit a healthy network, so `compare` must not have skipped them.
+    assert!(network.project.agreements() >= 10);
 }
 
-pub fn long_with_image() {
-    run_all("image", Way::Image, "2.5");
+/// The image runs the loop of `apply`, with the rights and the refusals of a Job. So one of the two
+/// is enough for most scenarios.
+pub fn long_with_image_and_apply_on_fabric_3() {
+    let network = &mut start("fabric3", Image, scenario_files("3.1.6"));
+    play(network, Image, init);
+    play(network, Image, configuration);
+    play(network, Image, chaincode);
+    play(network, Apply, renewal);
+    play(network, Image, wrong_orderer_setting);
+    play(network, Scripts, wrong_peer_setting);
+    play(network, Scripts, each_other_way);
+    play(network, Image, missing_orderer);
+    play(network, Image, missing_rights);
+    play(network, Image, restored_claims);
+    play(network, Apply, restored_claims);
+    play(network, Image, organization);
+    play(network, Image, snapshot);
+    assert!(network.project.agreements() >= 10);
 }
 
-pub fn long_with_apply() {
-    run_all("apply", Way::Apply, "2.5");
-}
-
-pub fn long_fabric_3_1() {
-    run_all("fabric3", Way::Scripts, "3.1.6");
-}
-
-fn run_all(name: &str, way: Way, fabric: &'static str) {
+fn scenario_files(fabric: &'static str) -> Files {
     let mut files = Files {
         fabric,
         orderers: vec![0, 1, 2],
-        orgs: [(1, 2)].into(),
-        ..Files::default()
+        ..Files::one_org(2)
     };
-    // The scripts run in their default image.
-    if way == Way::Scripts {
-        files.values["jobs"] = json!({});
-    }
     files.chaincode["initRequired"] = true.into();
     files.chaincode["initArguments"] = json!(["Create", "first", "Ada"]);
     files.chaincode["sequence"] = 2.into();
+    files
+}
+
+fn start(name: &str, way: Way, files: Files) -> Network {
     let mut network = Network::new(name, files);
     network.way = way;
     // The first block has another value.
     network.sh("fabkube render");
     network.files.batch_size = 99;
     network.green();
+    network
+}
 
-    for (name, scenario) in SCENARIOS {
-        eprintln!("{}: {name}", network.name);
-        scenario(&mut network);
-        network.has_asset("first");
-    }
-    // Most scenarios edit a healthy network, so `compare` must not have skipped them.
-    assert!(network.project.agreements() >= SCENARIOS.len() / 2);
+/// Each scenario continues in the network that the previous one has left.
+fn play(network: &mut Network, way: Way, scenario: impl FnOnce(&mut Network)) {
+    eprintln!(
+        "{}: {} with {way:?}",
+        network.name,
+        type_name_of_val(&scenario)
+    );
+    network.way = way;
+    scenario(network);
+    network.has_asset("first");
 }
 
 /// A second call with the first arguments would fail, because the asset exists.
@@ -176,15 +192,11 @@ fn chaincode(network: &mut Network) {
     network.transact("downgraded");
 }
 
-/// The deployment must be red, with a command after which it is green.
+/// The pipe must be red, with a command after which it is green.
 #[track_caller]
 fn follow_advice(network: &Network) {
     let reason = network.red();
-    let advice = match network.way {
-        Way::Scripts | Way::Image => "`fabkube apply",
-        Way::Apply => "--allow-destructive",
-    };
-    assert!(reason.contains(advice), "{reason}");
+    assert!(reason.contains("`fabkube apply"), "{reason}");
     network.apply("--allow-destructive").unwrap();
     network.green();
 }
@@ -218,51 +230,47 @@ fn restarted(network: &Network, before: &[String]) -> usize {
     pods.iter().filter(|pod| !before.contains(pod)).count()
 }
 
-/// With a time window that is too short, nodes become ready, but deliver no blocks.
-fn wrong_setting(network: &mut Network) {
-    let good = network.files.clone();
-    for (role, config) in [
-        (
-            "orderer",
-            json!({"General": {"Authentication": {"TimeWindow": "30ns"}}}),
-        ),
-        (
-            "peer",
-            json!({"peer": {"authentication": {"timewindow": "30ns"}}}),
-        ),
-    ] {
-        let before = network.project.pods();
-        network.files.values[role]["config"] = config;
-        if role == "peer" && network.files.fabric.starts_with("3.") {
-            // This peer also refuses its probe. It looks like one that starts slowly, so the Job
-            // would wait for ten minutes.
-            network.start_pipe().unwrap();
-            within(300, || match restarted(network, &before) {
-                0 => Err("no peer has restarted".into()),
-                _ => Ok(()),
-            });
-            std::thread::sleep(Duration::from_secs(30));
-            assert_eq!(network.jobs_result(), None);
-        } else {
-            network.deploy().unwrap_err();
-        }
-        assert_eq!(restarted(network, &before), 1);
+fn wrong_orderer_setting(network: &mut Network) {
+    let config = json!({"General": {"Authentication": {"TimeWindow": "30ns"}}});
+    wrong_setting(network, "orderer", config);
+}
 
-        network.files = good.clone();
-        network.green();
-        assert_eq!(restarted(network, &before), 1);
+fn wrong_peer_setting(network: &mut Network) {
+    let config = json!({"peer": {"authentication": {"timewindow": "30ns"}}});
+    wrong_setting(network, "peer", config);
+}
+
+/// With a time window that is too short, nodes become ready, but deliver no blocks.
+fn wrong_setting(network: &mut Network, role: &str, config: Value) {
+    let good = network.files.clone();
+    let before = network.project.pods();
+    network.files.values[role]["config"] = config;
+    if role == "peer" && network.files.fabric.starts_with("3.") {
+        // This peer also refuses its probe. It looks like one that starts slowly, so the Job
+        // would wait for ten minutes.
+        network.start_pipe().unwrap();
+        within(300, || match restarted(network, &before) {
+            0 => Err("no peer has restarted".into()),
+            _ => Ok(()),
+        });
+        std::thread::sleep(Duration::from_secs(30));
+        assert_eq!(network.jobs_result(), None);
+    } else {
+        network.deploy().unwrap_err();
     }
-    network.transact("undone");
+    assert_eq!(restarted(network, &before), 1);
+
+    network.files = good;
+    network.green();
+    assert_eq!(restarted(network, &before), 1);
+    network.transact(&format!("{role}-{:?}", network.way));
 }
 
 fn missing_orderer(network: &mut Network) {
     network.hold_pod("orderer-orderer0");
     network.files.timeout = "150ms".into();
     network.files.chaincode["version"] = "1.2".into();
-    let reason = match network.way {
-        Way::Scripts | Way::Image => network.pipe().unwrap_err(),
-        Way::Apply => network.apply("--timeout 90s").unwrap_err(),
-    };
+    let reason = network.pipe().unwrap_err();
     assert!(reason.contains("orderer-orderer0"), "{reason}");
     assert_eq!(network.definition()["version"], "1.2");
 
@@ -278,9 +286,6 @@ fn missing_orderer(network: &mut Network) {
 
 /// Waiting does not cure this, so the Job must not wait for its usual ten minutes.
 fn missing_rights(network: &mut Network) {
-    if network.way == Way::Apply {
-        return;
-    }
     network.files.timeout = "160ms".into();
     network.start_pipe().unwrap();
     network.sh("kubectl -n $NS delete rolebinding $NS-job");
@@ -294,7 +299,7 @@ fn restored_claims(network: &mut Network) {
     network.sh("kubectl -n $NS annotate pvc --all fabkube/ledgers-; mkdir .own; cp -a * .own");
     network.sh("fabkube render --new-network");
     network.deploy().unwrap_err();
-    network.sh("rm -r *; mv .own/* .");
+    network.sh("rm -r *; mv .own/* .; rmdir .own");
     network.green();
     let claims =
         network.sh("kubectl -n $NS get pvc -o 'jsonpath={.items[*].metadata.annotations}'");
@@ -305,11 +310,9 @@ fn restored_claims(network: &mut Network) {
 fn snapshot(network: &mut Network) {
     network.files.values["peer"]["joinBy"] = "snapshot".into();
     network.files.orgs.insert(1, 3);
-    if network.way != Way::Apply {
-        let reason = network.red();
-        assert!(reason.contains("`fabkube apply`"), "{reason}");
-        network.apply("").unwrap();
-    }
+    let reason = network.red();
+    assert!(reason.contains("`fabkube apply`"), "{reason}");
+    network.apply("").unwrap();
     network.green();
     let fetch = "peer channel fetch 0 /dev/null -c trade";
     network.try_in_peer("org1-peer0", fetch).unwrap();
@@ -331,24 +334,17 @@ fn organization(network: &mut Network) {
     assert_eq!(network.definition()["approvals"], json!({"Org1MSP": true}));
 }
 
-pub fn long_from_each_way_to_each_other() {
-    use Way::{Apply, Image, Scripts};
-    let files = Files {
-        orgs: [(1, 1)].into(),
-        // The scripts must not confuse this name with their own files.
-        channels: vec!["trade", "config"],
-        ..Files::default()
-    };
-    let mut network = Network::piped("ways", files);
+/// Goes from each way to each other one, beginning with the scripts.
+fn each_other_way(network: &mut Network) {
     for (round, way) in [Image, Apply, Image, Scripts, Apply, Scripts]
         .into_iter()
         .enumerate()
     {
         network.way = way;
         network.files.timeout = format!("10{round}ms");
-        network.files.chaincode["version"] = format!("2.{round}").into();
+        network.files.chaincode["version"] = format!("1.1.1{round}").into();
         network.green();
-        assert_eq!(settings(&network)[0], *network.files.timeout);
+        assert_eq!(settings(network)[0], *network.files.timeout);
         assert_eq!(
             network.definition()["version"],
             network.files.chaincode["version"]
@@ -358,7 +354,11 @@ pub fn long_from_each_way_to_each_other() {
 }
 
 pub fn long_bft() {
-    let mut network = Network::piped("bft", Files::bft());
+    // The first `render` makes a draft for Raft.
+    let mut network = Network::new("bft", Files::one_org(1));
+    network.sh("fabkube render");
+    network.files = Files::bft();
+    network.green();
     chaincode(&mut network);
     network.pin_blocks();
     network.files.batch_size = 50;
