@@ -9,25 +9,17 @@ const CLASS: &str = "e2e-editing";
 const NEW_NETWORK: &str = "fabkube render --new-network";
 const WITHOUT_KEYS: &str = "rm -r crypto-config channel-artifacts fabkube.lock";
 
-/// Each changes what a first `render` has fixed.
-const EDITS: [fn(&mut Files); 10] = [
-    |files| files.values["peer"]["stateDatabase"] = "leveldb".into(),
-    |files| files.values["peer"]["storage"]["size"] = "20Gi".into(),
-    |files| files.values["orderer"]["storage"]["className"] = CLASS.into(),
-    |files| files.values["namespaces"]["name"] = "e2e-moved".into(),
-    |files| files.domain = "example.org",
-    |files| files.batch_size = 7,
-    |files| files.capability = "V2_5",
-    |files| files.orderers = vec![1],
-    |files| files.values["addressing"] = "domain".into(),
-    |files| files.fabric = "3.1",
-];
+/// Makes the edits that Kubernetes refuses for an existing StatefulSet.
+fn edit_volumes(files: &mut Files) {
+    files.values["peer"]["stateDatabase"] = "leveldb".into();
+    files.values["peer"]["storage"]["size"] = "20Gi".into();
+    files.values["orderer"]["storage"]["className"] = CLASS.into();
+}
 
 fn smallest(database: &str) -> Files {
     Files {
-        orgs: [(1, 1)].into(),
         values: json!({"peer": {"stateDatabase": database}}),
-        ..Files::default()
+        ..Files::one_org(1)
     }
 }
 
@@ -45,31 +37,43 @@ fn create_class(network: &Network) {
     ));
 }
 
-pub fn long_each_edit_after_a_render() {
-    for (index, edit) in EDITS.into_iter().enumerate() {
-        let database = if index == 0 { "couchdb" } else { "leveldb" };
-        let mut network = Network::new(&format!("edit{index}"), smallest(database));
-        create_class(&network);
-        network.sh("fabkube render");
-        edit(&mut network.files);
-        network.write();
+/// Each edit changes what a first `render` has fixed.
+pub fn long_edits_after_a_render() {
+    let mut files = smallest("couchdb");
+    files.orderers = vec![0, 1, 2];
+    files.orgs.insert(2, 1);
+    let mut network = Network::new("edited", files);
+    create_class(&network);
+    network.sh("fabkube render");
 
-        if let Err(said) = network.pipe() {
-            assert!(said.contains("--new-network"), "{said}");
-            network.sh(NEW_NETWORK);
-            assert_eq!(network.pipe(), Ok(()));
-        }
-        network.check_plan();
-        network.transact("car");
-        network.sh(&format!("kubectl delete storageclass {CLASS}"));
-    }
+    let files = &mut network.files;
+    edit_volumes(files);
+    files.values["namespaces"]["name"] = "e2e-moved".into();
+    files.values["addressing"] = "domain".into();
+    files.batch_size = 7;
+    files.capability = "V2_5";
+    files.orderers = vec![3];
+    files.orgs = [(1, 1), (3, 1)].into();
+    files.fabric = "3.1";
+    network.green();
+    network.transact("car");
+    network.sh(&format!("kubectl delete storageclass {CLASS}"));
 }
 
-pub fn long_fewer_orderers_get_the_same_remedy_everywhere() {
-    let mut files = smallest("leveldb");
+/// Pinned blocks have three orderers, and the files only one. Ends with a running network.
+fn fewer_orderers_get_the_same_remedy_everywhere() -> Network {
+    let mut files = smallest("couchdb");
     files.orderers = vec![0, 1, 2];
-    let mut network = Network::new("fewer", files);
+    files.domain = "example.net";
+    let mut network = Network::new("mistakes", files);
     network.sh("fabkube render");
+
+    // Keys cannot follow their domain.
+    network.files.domain = "example.com";
+    let said = network.start_pipe().unwrap_err();
+    assert!(said.contains("--new-network"), "{said}");
+    network.sh(NEW_NETWORK);
+
     network.pin_blocks();
     network.files.orderers = vec![0];
     network.write();
@@ -84,11 +88,11 @@ pub fn long_fewer_orderers_get_the_same_remedy_everywhere() {
     }
     network.sh(NEW_NETWORK);
     network.green();
-    network.transact("car");
+    network
 }
 
 pub fn long_mistakes_over_a_running_network() {
-    let mut network = Network::piped("mistakes", smallest("couchdb"));
+    let mut network = fewer_orderers_get_the_same_remedy_everywhere();
     network.transact("car");
     refused_stateful_sets(&mut network);
 
@@ -119,9 +123,7 @@ fn restart_nodes(network: &Network) {
 }
 
 fn refused_stateful_sets(network: &mut Network) {
-    for edit in &EDITS[..3] {
-        edit(&mut network.files);
-    }
+    edit_volumes(&mut network.files);
     network.start_pipe().unwrap_err();
     let job = within(120, || network.jobs_result().ok_or("the Job runs".into()));
     assert!(job.unwrap_err().contains("FK0921"));

@@ -29,7 +29,7 @@ fn first() -> Vec<Trial> {
     vec![
         trial(refused::long_edits_with_services),
         trial(pages::damage::long_damage_with_couchdb),
-        trial(editing::long_each_edit_after_a_render),
+        trial(editing::long_edits_after_a_render),
         trial(faults::long_job_killed_after_each_step),
         trial(leftovers::long_five_upgrades_and_a_rollback),
         trial(pages::parties::long_join_and_found),
@@ -43,7 +43,6 @@ fn first() -> Vec<Trial> {
         trial(pages::operator::operator),
         trial(aging::long_a_peer_gets_calls_once_it_has_caught_up),
         trial(partner::joins_and_signs),
-        trial(editing::long_fewer_orderers_get_the_same_remedy_everywhere),
     ]
 }
 
