@@ -65,7 +65,6 @@ fn second() -> Vec<Trial> {
         trial(mutual::long_companies_follow_each_other),
         trial(refused::long_reverted_organization),
         trial(guides::readme),
-        trial(refused::long_apply_replaces_the_org_of_the_orderers),
         trial(members::long_an_endorser_becomes_an_auditor),
     ]
 }
@@ -89,7 +88,6 @@ fn third() -> Vec<Trial> {
         trial(pages::damage::long_deleted_namespace),
         trial(refused::long_reverted_organization_in_its_own_namespace),
         trial(pages::damage::long_lost_blocks),
-        trial(refused::long_two_edits_in_a_row),
         trial(own_objects::long_removed_or_named),
     ]
 }

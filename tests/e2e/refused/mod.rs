@@ -4,8 +4,22 @@ mod edits;
 
 use crate::files::Files;
 use crate::network::{Network, Way};
-use edits::Outage;
+use edits::{Edit, Outage};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// The edits of a row are piped one after another, and then undone together. Any other edit has its
+/// own row.
+const ROWS: [&[&str]; 3] = [
+    &["removed orderer", "removed org"],
+    &["replaced org", "default port"],
+    &[
+        "added orderer",
+        "added org and capability",
+        "renamed org",
+        "NodeOUs and capability",
+    ],
+];
 
 pub fn long_edits_with_domains_and_policies() {
     try_each_edit("domain");
@@ -20,23 +34,32 @@ fn try_each_edit(addressing: &str) {
     let mut network = Network::piped(&format!("refused-{addressing}"), original.clone());
     network.sh("cp -a . ../first; kubectl -n $NS get sts,deploy,pvc -o name >../workloads");
 
-    for (number, edit) in edits::edits(addressing).iter().enumerate() {
-        match edit.outage {
-            // A pinned block adds only address overrides to a draft, so it is the harder case.
-            Outage::Never => network.pin_blocks(),
-            Outage::IfPinned => {}
-            Outage::Always => continue,
+    let mut rows = BTreeMap::<&str, Vec<Edit>>::new();
+    for edit in edits::edits(addressing) {
+        let row = ROWS.iter().find(|row| row.contains(&edit.name));
+        let first = row.map_or(edit.name, |row| row[0]);
+        if edit.outage != Outage::Always {
+            rows.entry(first).or_default().push(edit);
         }
-        (edit.make)(&mut network.files);
-        let reason = network.pipe().expect_err(edit.name);
-        assert!(reason.contains("act now"), "{reason}");
+    }
+
+    for (number, (name, row)) in rows.into_iter().enumerate() {
+        // A pinned block adds only address overrides to a draft, so it is the harder case.
+        if row.iter().all(|edit| edit.outage == Outage::Never) {
+            network.pin_blocks();
+        }
+        for edit in row {
+            (edit.make)(&mut network.files);
+            let reason = network.pipe().expect_err(edit.name);
+            assert!(reason.contains("act now"), "{reason}");
+        }
         restart_all_pods(&network);
 
         network.files = original.clone();
         network.write();
         network.transact(&format!("asset{number}"));
-        assert_eq!(network.pipe(), Ok(()), "{}", edit.name);
-        eprintln!("{addressing}: {}: commits, and is undone", edit.name);
+        assert_eq!(network.pipe(), Ok(()), "{name}");
+        eprintln!("{addressing}: {name}: commits, and is undone");
 
         network.sh("rm -r *; cp -a ../first/* .
             for object in $(kubectl -n $NS get sts,deploy,pvc -o name | grep -vxFf ../workloads); do
@@ -98,54 +121,41 @@ fn revert_added_organization(name: &str, way_of_adding: Way, namespaces: Value) 
     network.transact("bus");
 }
 
-pub fn long_two_edits_in_a_row() {
-    let original = edits::original_files("domain");
-    let mut network = Network::piped("two-edits", original.clone());
-    network.files.orderers = vec![0];
-    network.pipe().unwrap_err();
-    network.files.orgs = [(1, 1)].into();
-    network.pipe().unwrap_err();
-    restart_all_pods(&network);
-
-    network.files = original;
-    network.write();
-    network.transact("car");
-}
-
 pub fn long_apply_finishes_reverted_renames() {
-    for addressing in ["domain", "service"] {
-        let mut files = Files::one_org(1);
-        files.values["addressing"] = addressing.into();
-        let mut network = Network::new(&format!("revert-{addressing}"), files.clone());
-        network.apply("").unwrap();
-        network.sh("cp fabkube.lock ..");
-        network.files.orderers = vec![1];
-        network.apply("--allow-destructive").unwrap();
-        network.transact("car");
-
-        // As after `git revert`, the lock file no longer knows the only running orderer.
-        network.sh("cp ../fabkube.lock .; rm -r crypto-config/ordererOrganizations/*/*/orderer1.*");
-        network.files = files;
-        assert!(network.pipe().unwrap_err().contains("fabkube apply"));
-        let said = network.exits(0, "fabkube plan --skip-manifests");
-        assert!(said.contains("git checkout COMMIT"), "{said}");
-        network.apply("--allow-destructive").unwrap();
-        network.sh("fabkube plan -o json | jq -e '.steps == []'
-            kubectl -n $NS get configmap org1-peer-config -o yaml | grep 'from.*orderer1'");
-        network.transact("bus");
-        network.has_asset("car");
-
-        // `apply` waits until the new peer is past the blocks that name only the reverted orderer.
-        network.files.orgs.insert(2, 1);
-        network.apply("").unwrap();
-    }
+    finish_reverted_rename("domain");
+    let mut network = finish_reverted_rename("service");
+    replace_the_org_of_the_orderers(&mut network);
 }
 
-pub fn long_apply_replaces_the_org_of_the_orderers() {
-    let files = Files::one_org(1);
-    let mut network = Network::piped("new-orderer-org", files);
+fn finish_reverted_rename(addressing: &str) -> Network {
+    let mut files = Files::one_org(1);
+    files.values["addressing"] = addressing.into();
+    let mut network = Network::new(&format!("revert-{addressing}"), files.clone());
+    network.apply("").unwrap();
+    network.sh("cp fabkube.lock ..");
+    network.files.orderers = vec![1];
+    network.apply("--allow-destructive").unwrap();
     network.transact("car");
 
+    // As after `git revert`, the lock file no longer knows the only running orderer.
+    network.sh("cp ../fabkube.lock .; rm -r crypto-config/ordererOrganizations/*/*/orderer1.*");
+    network.files = files;
+    assert!(network.pipe().unwrap_err().contains("fabkube apply"));
+    let said = network.exits(0, "fabkube plan --skip-manifests");
+    assert!(said.contains("git checkout COMMIT"), "{said}");
+    network.apply("--allow-destructive").unwrap();
+    network.sh("fabkube plan -o json | jq -e '.steps == []'
+            kubectl -n $NS get configmap org1-peer-config -o yaml | grep 'from.*orderer1'");
+    network.transact("bus");
+    network.has_asset("car");
+
+    // `apply` waits until the new peer is past the blocks that name only the reverted orderer.
+    network.files.orgs.insert(2, 1);
+    network.apply("").unwrap();
+    network
+}
+
+fn replace_the_org_of_the_orderers(network: &mut Network) {
     network.files.replacements = vec![
         ("Name: Orderer\n", "Name: Second\n"),
         ("OrdererMSP", "SecondMSP"),
@@ -158,7 +168,7 @@ pub fn long_apply_replaces_the_org_of_the_orderers() {
     ];
     network.apply("--allow-destructive").unwrap();
     network.has_asset("car");
-    network.transact("bus");
+    network.transact("van");
 }
 
 pub fn long_apply_finishes_edits_of_orderers() {
