@@ -8,13 +8,6 @@ use std::time::Duration;
 
 const GATEWAY: &str = "org1-peer-gateway-svc";
 
-/// One peer, and a pod for clients.
-fn small_network(name: &str) -> Network {
-    let mut files = Files::one_org(1);
-    files.values["cli"]["enabled"] = true.into();
-    Network::piped(name, files)
-}
-
 /// Runs commands, which have no single quotes, as the org's administrator inside the cluster.
 fn in_cluster(network: &Network, commands: &str) -> Result<String, String> {
     network.try_sh(&format!(
@@ -43,15 +36,14 @@ fn gets_calls(network: &Network, peer: u32) -> Result<(), String> {
     }
 }
 
-pub fn long_a_peer_gets_calls_once_it_has_caught_up() {
-    let network = small_network("catching-up");
-    in_cluster(&network, "peer channel fetch 0 first.block -c trade").unwrap();
+fn peer_gets_calls_once_it_has_caught_up(network: &Network) {
+    in_cluster(network, "peer channel fetch 0 first.block -c trade").unwrap();
 
     network.sh(
         "kubectl -n $NS scale statefulset/orderer-orderer0 --replicas 0
         kubectl -n $NS delete pod orderer-orderer0-0 org1-peer0-0 --ignore-not-found --timeout 3m",
     );
-    within(90, || gets_calls(&network, 0));
+    within(90, || gets_calls(network, 0));
 
     // The peer keeps its chaincode, so that only the missing blocks hold it back.
     network.sh(
@@ -59,15 +51,15 @@ pub fn long_a_peer_gets_calls_once_it_has_caught_up() {
         kubectl -n $NS delete pod org1-peer0-0 --timeout 3m",
     );
     within(90, || {
-        in_cluster(&network, "peer channel join -b first.block")
+        in_cluster(network, "peer channel join -b first.block")
     });
     std::thread::sleep(Duration::from_secs(15));
-    assert!(gets_calls(&network, 0).is_err());
+    assert!(gets_calls(network, 0).is_err());
 
     network.sh("kubectl -n $NS scale statefulset/orderer-orderer0 --replicas 1");
-    within(120, || gets_calls(&network, 0));
+    within(120, || gets_calls(network, 0));
     in_cluster(
-        &network,
+        network,
         "peer lifecycle chaincode querycommitted -C trade -n assets",
     )
     .unwrap();
@@ -81,37 +73,36 @@ fn create(network: &Network, asset: &str) -> Result<String, String> {
 }
 
 pub fn long_peers_join_at_any_age() {
-    let mut network = small_network("aging");
+    let mut files = Files::one_org(1);
+    files.values["cli"]["enabled"] = true.into();
+    let mut network = Network::piped("aging", files);
+    peer_gets_calls_once_it_has_caught_up(&network);
 
     network.sh("fabkube crypto renew --node orderer-orderer0 --node org1-peer0");
-    age(&mut network, "renewed");
+    age(&mut network, "renewed", 1);
 
     // Three, because they later get new TLS keys one by one, and must keep a quorum.
     network.files.orderers = vec![1, 2, 3];
-    age(&mut network, "replaced");
+    age(&mut network, "replaced", 1);
 
     network.sh("fabkube crypto renew --new-key --ca tlsca.example.com");
-    age(&mut network, "tlsca");
+    age(&mut network, "tlsca", 2);
 
     network.files.fabric = "3.1";
-    age(&mut network, "upgraded");
+    age(&mut network, "upgraded", 2);
 }
 
-/// Applies the edit. Then one peer is added and the previous one loses its volume, and both must
-/// catch up.
-fn age(network: &mut Network, step: &str) {
+/// Applies the edit. Then the last peer loses its volume, and the org grows to `peers`. All of them
+/// must catch up.
+fn age(network: &mut Network, step: &str, peers: u32) {
     apply_with_client(network, step);
 
-    let new = network.files.orgs[&1];
-    let emptied = new - 1;
-    network.files.orgs.insert(1, new + 1);
-    network.sh(&format!(
-        "kubectl -n $NS delete pvc/data-org1-peer{emptied}-0 pod/org1-peer{emptied}-0 --timeout 3m"
-    ));
+    let emptied = network.files.orgs.insert(1, peers).unwrap() - 1;
+    network.lose_volume(&format!("org1-peer{emptied}"));
     apply_with_client(network, &format!("{step}-joined"));
 
     let height = network.height();
-    for peer in [emptied, new] {
+    for peer in 0..peers {
         within(30, || gets_calls(network, peer));
         within(120, || {
             network.try_sh(&format!(

@@ -60,8 +60,13 @@ pub fn long_job_killed_after_each_step() {
     network.green();
 }
 
-pub fn long_two_pipes_and_a_change_by_hand() {
+pub fn long_two_pipes_changes_by_hand_and_surprises() {
     let mut network = Network::piped("hand", Files::one_org(1));
+    two_pipes_and_changes_by_hand(&mut network);
+    same_files_after_each_surprise(&mut network);
+}
+
+fn two_pipes_and_changes_by_hand(network: &mut Network) {
     for (seconds, second) in [(0, "200ms"), (4, "120ms")] {
         network.files.timeout = "110ms".into();
         network.start_pipe().unwrap();
@@ -80,7 +85,7 @@ pub fn long_two_pipes_and_a_change_by_hand() {
 
     let before = network.files.clone();
     network.files.endorsement = "ANY";
-    update_by_hand(&network);
+    update_by_hand(network);
     network.files = Files {
         batch_size: 7,
         ..before
@@ -132,33 +137,34 @@ pub fn long_channels_get_different_edits() {
 }
 
 /// All Jobs have the same files, so only the cluster can tell them that there is work.
-pub fn long_same_files_after_each_surprise() {
-    let mut network = Network::piped("surprises", Files::one_org(1));
+fn same_files_after_each_surprise(network: &mut Network) {
+    network.green();
+    let same = network.files.clone();
     let assert_job_resets_timeout = |network: &Network| {
         assert_eq!(network.config().pointer(TIMEOUT).unwrap(), "150ms");
         network.green();
-        assert_eq!(network.config().pointer(TIMEOUT).unwrap(), "200ms");
+        assert_eq!(network.config().pointer(TIMEOUT).unwrap(), &same.timeout);
     };
 
     network.files.timeout = "150ms".into();
     network.apply("").unwrap();
     network.sh("fabkube backup create friday");
-    network.files = Files::one_org(1);
-    assert_job_resets_timeout(&network);
+    network.files = same.clone();
+    assert_job_resets_timeout(network);
 
     network.sh("fabkube backup restore friday --yes");
-    assert_job_resets_timeout(&network);
+    assert_job_resets_timeout(network);
 
     // Like a partner's update, this one leaves no trace in the records.
-    network.files.endorsement = "ANY";
-    update_by_hand(&network);
-    network.files = Files::one_org(1);
+    network.files.endorsement = "ALL";
+    update_by_hand(network);
+    network.files = same;
     let height = network.height();
-    assert_next_job_refuses(&network, "somebody else may have changed it");
+    assert_next_job_refuses(network, "somebody else may have changed it");
     assert_eq!(network.height(), height);
 
     network.lose_volume("orderer-orderer0");
-    assert_next_job_refuses(&network, "lacks it");
+    assert_next_job_refuses(network, "lacks it");
     network.orderer_lacks("trade");
 }
 
@@ -171,7 +177,7 @@ fn update_by_hand(network: &Network) {
     network
         .try_as_admin(
             "fabkube channel update --envelope --from config.block --output update.tx
-        peer channel update -c trade -f update.tx $ORDERER",
+        peer channel update -c trade -f update.tx $ORDERER; rm update.tx",
         )
         .unwrap();
     within(60, || {

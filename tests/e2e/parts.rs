@@ -38,10 +38,9 @@ fn first() -> Vec<Trial> {
         trial(pages::settings::long_settings_and_troubleshoot),
         trial(pages::exposure::long_security_exposure_and_production),
         trial(channels::long_upgrade_and_switch_off_by_the_pipe),
-        trial(faults::long_two_pipes_and_a_change_by_hand),
+        trial(faults::long_two_pipes_changes_by_hand_and_surprises),
         trial(leftovers::long_with_the_operator),
         trial(pages::operator::operator),
-        trial(aging::long_a_peer_gets_calls_once_it_has_caught_up),
         trial(partner::joins_and_signs),
     ]
 }
@@ -104,7 +103,6 @@ fn fourth() -> Vec<Trial> {
         trial(members::long_added_to_a_running_channel),
         trial(pages::partners::follow_a_channel_and_admit_a_company),
         trial(members::long_from_the_start),
-        trial(faults::long_same_files_after_each_surprise),
         trial(channels::long_upgrade_and_switch_off_by_apply),
         trial(gitlab::pipeline_promotes_an_image),
         trial(pages::gitops::long_gitops_and_environments),
