@@ -1,6 +1,7 @@
 //! The operator keeps a network alive while pods and volumes disappear, and a CronJob saves it.
 
 use crate::images;
+use crate::leftovers::{count_objects, has_no_leftovers};
 use crate::network::Network;
 use crate::nodes::store_files;
 use crate::process::{beside_client, within};
@@ -12,10 +13,14 @@ pub fn long_operator_and_scheduled_backup() {
     files.values["fabkube"]["image"] = images::fabkube();
     files.values["operator"] = json!({"enabled": true});
     files.values["backup"] = json!({"claim": "backups", "schedule": "0 0 1 1 *"});
-    let network = Network::new("chaos", files);
-    network.start_pipe().unwrap();
-    network.sh("kubectl -n $NS rollout status deployment/$NS-operator --timeout 5m");
+    let mut network = Network::new("chaos", files);
+    deploy(&network);
     network.put("first");
+
+    let at_first = count_objects(&network);
+    network.files.chaincode["version"] = "2".into();
+    deploy(&network);
+    has_no_leftovers(&network, &at_first);
 
     let put = |number| {
         let call = format!("fabkube chaincode invoke store put call{number} Ada --timeout 15s");
@@ -30,6 +35,19 @@ pub fn long_operator_and_scheduled_backup() {
 
     restore_scheduled_backup(&network);
     assert_has_all(&network, calls);
+
+    // Peers still call a chaincode that has left the files, so an idle operator must keep its server.
+    network.files.chaincode["name"] = "other".into();
+    deploy(&network);
+    network.sh(
+        "sleep 25; kubectl -n $NS rollout status deployment/$NS-operator --timeout 1s
+        kubectl -n $NS get deployment/org1-cc-store-2 service/org1-cc-store-2",
+    );
+}
+
+fn deploy(network: &Network) {
+    network.start_pipe().unwrap();
+    network.sh("kubectl -n $NS rollout status deployment/$NS-operator --timeout 5m");
 }
 
 /// Empties a node, and kills the operator and all pods of a component while it recovers.

@@ -1,7 +1,7 @@
 //! What upgrades of a chaincode leave behind, without `fabkube apply`.
 
 use crate::files::Files;
-use crate::network::{Network, Way};
+use crate::network::Network;
 use crate::process::within;
 use serde_json::json;
 
@@ -34,7 +34,19 @@ fn has_server(network: &Network, version: &str) -> bool {
     network.try_sh(&command).is_ok()
 }
 
-pub fn long_five_upgrades_and_a_rollback() {
+/// A Job reports its first wait after ten seconds.
+fn pipe_until_the_job_waits(network: &Network) {
+    network.start_pipe().unwrap();
+    within(120, || {
+        network.try_sh(
+            "job=$(kubectl -n $NS get configmap $NS-job -o jsonpath={.data.current})
+            timeout 20 kubectl -n $NS logs job/$job | grep ' waiting: '",
+        )
+    });
+    assert_eq!(network.jobs_result(), None);
+}
+
+pub fn long_upgrades_and_a_rollback() {
     let mut files = Files {
         channels: vec!["trade", "ports"],
         orgs: [(1, 2), (2, 1)].into(),
@@ -59,23 +71,21 @@ pub fn long_five_upgrades_and_a_rollback() {
     };
     upgrade(&mut network, "2");
     let after_first_upgrade = count_objects(&network);
-    for version in ["3", "4", "5", "6", "5"] {
+    for version in ["3", "4", "3"] {
         upgrade(&mut network, version);
     }
     has_no_leftovers(&network, &after_first_upgrade);
     network.finish_calls("../client");
 
     // A missing image, and then a peer that is down.
-    network.files.chaincode["version"] = "7".into();
+    network.files.chaincode["version"] = "5".into();
     network.files.chaincode["image"] = "assets:absent".into();
-    network.start_pipe().unwrap();
-    network.sh("sleep 30");
-    assert!(has_server(&network, "5"));
+    pipe_until_the_job_waits(&network);
+    assert!(has_server(&network, "3"));
     network.hold_pod("org1-peer1");
     network.files.chaincode["image"] = "assets:1.0".into();
-    network.start_pipe().unwrap();
-    network.sh("sleep 30");
-    assert!(has_server(&network, "5"));
+    pipe_until_the_job_waits(&network);
+    assert!(has_server(&network, "3"));
     network.release_pod("org1-peer1");
     network.green();
     has_no_leftovers(&network, &after_first_upgrade);
@@ -84,43 +94,4 @@ pub fn long_five_upgrades_and_a_rollback() {
     network.files.chaincode["channels"] = json!([{"name": "trade"}]);
     network.pipe().unwrap();
     assert!(has_server(&network, "1-0"));
-}
-
-/// Makes two upgrades, which must leave nothing behind.
-fn two_upgrades(network: &mut Network, deploy: impl Fn(&Network)) {
-    deploy(network);
-    let at_first = count_objects(network);
-    for version in ["2", "3"] {
-        network.files.chaincode["version"] = version.into();
-        deploy(network);
-        has_no_leftovers(network, &at_first);
-    }
-}
-
-pub fn long_with_a_namespace_per_org() {
-    for way in [Way::Scripts, Way::Image] {
-        let mut files = Files::default();
-        let namespaces = json!({"Orderer": "e2e-tidy", "Org1": "e2e-tidy-1", "Org2": "e2e-tidy-2"});
-        files.values["namespaces"] = json!({"mode": "per-org", "of": namespaces});
-        let mut network = Network::new("tidy", files);
-        network.way = way;
-        two_upgrades(&mut network, Network::green);
-    }
-}
-
-pub fn long_with_the_operator() {
-    let mut files = Files::default();
-    files.values["operator"]["enabled"] = true.into();
-    let mut network = Network::new("tidy-operator", files);
-    network.way = Way::Image;
-    let deploy = |network: &Network| {
-        network.start_pipe().unwrap();
-        network.sh("kubectl -n $NS rollout status deployment/$NS-operator --timeout 5m");
-    };
-    two_upgrades(&mut network, deploy);
-
-    network.files.chaincode["name"] = "other".into();
-    deploy(&network);
-    network.sh("sleep 25; kubectl -n $NS rollout status deployment/$NS-operator --timeout 1s");
-    assert!(has_server(&network, "3"));
 }

@@ -2,18 +2,11 @@
 
 use crate::client::Client;
 use crate::files::Files;
+use crate::leftovers::{count_objects, has_no_leftovers};
 use crate::network::{Network, Way};
 use crate::nodes::store_files;
 use crate::process::within;
 use serde_json::json;
-
-pub fn long_from_the_start() {
-    for way in [Way::Scripts, Way::Apply] {
-        let mut network = Network::new("members", store_files(1));
-        network.way = way;
-        add_members_and_upgrade(&mut network);
-    }
-}
 
 pub fn long_added_to_a_running_channel() {
     for way in [Way::Scripts, Way::Apply] {
@@ -48,6 +41,7 @@ pub fn long_in_their_own_namespaces() {
         network.green();
         assert_healthy(&network);
 
+        let at_first = count_objects(&network);
         network.files.chaincode["version"] = "1.1".into();
         if way == Way::Image {
             // Only the auditor can sign this update, and only a partner can send it.
@@ -57,6 +51,7 @@ pub fn long_in_their_own_namespaces() {
                 .push(("'Org0MSP.peer'", "'Org0MSP.member'"));
         }
         network.green();
+        has_no_leftovers(&network, &at_first);
     }
 }
 

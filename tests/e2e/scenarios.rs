@@ -1,6 +1,7 @@
 //! Scenarios for all ways to deploy: everyday edits with their undo, and mistakes.
 
 use crate::files::Files;
+use crate::leftovers::{count_objects, has_no_leftovers};
 use crate::network::Way::{Apply, Image, Scripts};
 use crate::network::{Network, Way};
 use crate::process::within;
@@ -370,10 +371,12 @@ pub fn long_namespace_per_org() {
     files.values["namespaces"] = json!({"mode": "per-org", "of": {"Orderer": "e2e-apart", "Org1": "e2e-apart-1", "Org2": "e2e-apart-2"}});
     let mut network = Network::piped("apart", files);
 
+    let at_first = count_objects(&network);
     network.files.timeout = "100ms".into();
     network.files.writers = "member";
     network.files.chaincode["version"] = "1.1".into();
     network.green();
+    has_no_leftovers(&network, &at_first);
     network.transact("car");
 
     // A typo for the orderer fails the Jobs of the peers too, and its correction repeats them.
