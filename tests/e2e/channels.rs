@@ -3,7 +3,6 @@
 use crate::files::Files;
 use crate::images;
 use crate::network::{Network, Way};
-use crate::partner;
 use crate::process::{eventually, within};
 use serde_json::{Value, json};
 
@@ -125,59 +124,4 @@ fn upgrade_and_switch_off(production: &Production) {
     within(90, || production.try_put("trade"));
     production.has_definitions("1.0 #3", "1.0 #3");
     network.finish_calls(".");
-}
-
-pub fn long_a_partner_approves_only_the_upgraded_channel() {
-    let company = |name, number| {
-        let mut network = partner::company(name, number);
-        network.files.channels = vec!["trade", "ports"];
-        network.files.chaincode["channels"] = json!(["trade", {"name": "ports"}]);
-        network.write();
-        network
-    };
-    let mut host = company("channels-host", 1);
-    let mut guest = company("channels-guest", 2);
-    host.apply("").unwrap();
-    partner::send_export(&host, &guest);
-    partner::send_export(&guest, &host);
-    host.files.orgs.insert(2, 1);
-    host.write();
-    host.sh("fabkube apply --yes || [ $? = 3 ]");
-    guest.apply("").unwrap();
-
-    let upgrade = json!({"name": "ports", "version": "2.0", "image": "assets:2.0", "sequence": 2});
-    host.files.chaincode["channels"][1] = upgrade.clone();
-    host.pipe().unwrap_err();
-    host.exits(3, "fabkube apply --yes");
-    guest.files.chaincode["channels"][1] = upgrade;
-    guest.write();
-    assert!(!guest.sh("fabkube plan").contains("trade"));
-    guest.apply("").unwrap();
-    host.apply("").unwrap();
-
-    let ports = host.ask("peer lifecycle chaincode querycommitted -C ports -n assets -O json");
-    assert_eq!(
-        (&ports["version"], &ports["sequence"]),
-        (&json!("2.0"), &json!(2))
-    );
-    assert_eq!(host.definition()["sequence"], 1);
-    for channel in ["trade", "ports"] {
-        let call = format!("fabkube chaincode invoke assets Create car Ada --channel {channel}");
-        within(90, || guest.try_sh(&call));
-    }
-
-    // The old server stays while the last channel waits for the partner.
-    for company in [&mut host, &mut guest] {
-        let upgrade =
-            json!({"name": "trade", "version": "2.0", "image": "assets:2.0", "sequence": 2});
-        company.files.chaincode["channels"][0] = upgrade;
-        company.files.chaincode["version"] = "2.0".into();
-    }
-    let old_server = "deployment/org1-cc-assets-1-0";
-    host.pipe().unwrap_err();
-    host.exits(3, "fabkube apply --yes");
-    host.sh(&format!("kubectl -n $NS get {old_server}"));
-    guest.apply("").unwrap();
-    host.apply("").unwrap();
-    host.lacks(old_server);
 }

@@ -16,7 +16,7 @@ use fastrand::Rng;
 use serde_json::json;
 use std::collections::BTreeMap;
 
-const HISTORIES: u64 = 12;
+const HISTORIES: u64 = 24;
 const KEYS: [&str; 4] = ["a", "b", "c", "d"];
 
 /// One collection, and what its transactions have left.
@@ -143,21 +143,14 @@ impl Trial {
     }
 }
 
-pub fn long_histories_with_fabric_2_5() {
-    run("holders-2", Files::default(), 0);
-}
-
-pub fn long_histories_with_fabric_3_1_and_couchdb() {
+pub fn long_histories_with_both_databases() {
+    images::store();
     let mut files = Files {
         fabric: "3.1",
         ..Files::default()
     };
-    files.values["peer"]["stateDatabase"] = "couchdb".into();
-    run("holders-3", files, HISTORIES);
-}
-
-fn run(name: &str, mut files: Files, first_seed: u64) {
-    images::store();
+    files.values["orgs"]["org1.example.com"]["peer"]["stateDatabase"] = "couchdb".into();
+    files.values["allow"] = json!(["FK1160"]);
     files.chaincode["name"] = "store".into();
     files.chaincode["image"] = "store:1.0".into();
     files.writers = "member";
@@ -170,9 +163,9 @@ fn run(name: &str, mut files: Files, first_seed: u64) {
     files.values["peer"]["config"] = json!({
         "peer": {"gossip": {"pvtData": {"pullRetryThreshold": "2s", "reconcileBatchSize": 100}}},
     });
-    let first_seed = test_sampling::seed() + first_seed;
+    let first_seed = test_sampling::seed();
     let mut trial = Trial {
-        network: Network::new(name, files),
+        network: Network::new("holders", files),
         histories: (first_seed..first_seed + HISTORIES)
             .map(History::new)
             .collect(),
@@ -216,8 +209,8 @@ fn run(name: &str, mut files: Files, first_seed: u64) {
             unreported.push(history.name.clone());
         }
     }
-    eprintln!("{name}: no loss was reported for {unreported:?}");
-    assert!(unreported.len() >= 3, "too few histories are left to check");
+    eprintln!("holders: no loss was reported for {unreported:?}");
+    assert!(unreported.len() >= 6, "too few histories are left to check");
     // `memberOnlyRead` keeps a former holder from answering.
     within(20, || trial.reads(&["org1-peer1", "org2-peer0"]));
 

@@ -58,7 +58,6 @@ mod released;
 mod scenarios;
 mod seeds;
 mod sequences;
-mod upgrade;
 
 use libtest_mimic::{Arguments, Trial};
 use std::process::ExitCode;

@@ -314,7 +314,7 @@ impl Network {
     pub fn transact(&self, asset: &str) {
         within(90, || {
             self.try_sh(&format!(
-                "fabkube chaincode invoke assets Create {asset} Ada"
+                "fabkube chaincode invoke assets Create {asset} Ada --channel trade"
             ))
         });
         self.has_asset(asset);

@@ -5,7 +5,7 @@ use crate::runner::trial;
 use crate::{
     aging, channels, chaos, consortium, drafts, drain, editing, everyday, faults, gitlab, gitops,
     guides, holders, k8s_builder, leak, leftovers, members, mutual, obedient, operations,
-    own_objects, pages, partner, refused, released, scenarios, seeds, sequences, upgrade,
+    own_objects, pages, partner, refused, released, scenarios, seeds, sequences,
 };
 use libtest_mimic::Trial;
 
@@ -40,7 +40,7 @@ fn first() -> Vec<Trial> {
         trial(channels::long_upgrade_and_switch_off_by_the_pipe),
         trial(faults::long_two_pipes_changes_by_hand_and_surprises),
         trial(pages::operator::operator),
-        trial(partner::joins_and_signs),
+        trial(partner::joins_signs_and_approves),
     ]
 }
 
@@ -54,7 +54,6 @@ fn second() -> Vec<Trial> {
         trial(refused::long_apply_finishes_edits_of_orderers),
         trial(drafts::long_a_running_draft_is_taken_back),
         trial(pages::follower::long_bft_with_operator_and_backup),
-        trial(holders::long_histories_with_fabric_2_5),
         trial(pages::apply::long_apply_and_teardown),
         trial(refused::long_apply_finishes_reverted_renames),
         trial(scenarios::long_namespace_per_org),
@@ -75,11 +74,10 @@ fn third() -> Vec<Trial> {
         trial(drafts::long_job_killed_after_each_mark_and_join),
         trial(leak::long_new_cas_with_bft),
         trial(pages::migrate::long_replace_the_nodes),
-        trial(holders::long_histories_with_fabric_3_1_and_couchdb),
+        trial(holders::long_histories_with_both_databases),
         trial(pages::leak::long_leak),
         trial(pages::damage::long_deleted_claims),
         trial(scenarios::long_bft),
-        trial(channels::long_a_partner_approves_only_the_upgraded_channel),
         trial(faults::long_channels_get_different_edits),
         trial(released::upgrade_and_restore),
         trial(pages::damage::long_deleted_namespace),
@@ -103,7 +101,6 @@ fn fourth() -> Vec<Trial> {
         trial(channels::long_upgrade_and_switch_off_by_apply),
         trial(gitlab::pipeline_promotes_an_image),
         trial(pages::gitops::long_gitops_and_environments),
-        trial(upgrade::long_from_fabric_1_4),
         trial(seeds::gateway::long_balances_and_survives_a_rollout),
     ]
 }

@@ -1,6 +1,5 @@
-//! docs/guides/upgrade.md: one ledger goes from Fabric 2.5 with Solo, a system channel and the
-//! capabilities of 1.4 to Fabric 3.1 with BFT. `init` writes no such network, so it comes from
-//! [`Files`].
+//! docs/guides/upgrade.md: one ledger goes from Fabric 1.4 with Solo and a system channel to Fabric
+//! 3.1 with BFT. `init` writes no such network, so it comes from [`Files`].
 
 use super::Project;
 use super::outline::upgrade;
@@ -20,7 +19,8 @@ pub fn long_from_solo_to_bft() {
     };
     files.chaincode["channels"] = json!(["mychannel"]);
     files.values["peer"]["terminationGracePeriodSeconds"] = 2.into();
-    for capability in ["V1_4_2", "V2_5"] {
+    for (fabric, capability) in [("1.4", "V1_4_2"), ("2.5", "V1_4_2"), ("2.5", "V2_5")] {
+        files.fabric = fabric;
         files.capability = capability;
         write_with_system_channel(&mut project, &files);
         project.follow([&apply]);
@@ -86,7 +86,33 @@ fn write(project: &mut Project, files: &Files) {
     files.write(project.dir(), &name);
 }
 
+/// The chaincode only comes with the capabilities of Fabric 2, because 1.4 would need Docker.
 fn write_with_system_channel(project: &mut Project, files: &Files) {
-    let name = project.name();
-    crate::upgrade::write_with_system_channel(files, project.dir(), &name);
+    let is_legacy = files.capability == "V1_4_2";
+    write(project, files);
+    project.edit("network.yaml", |file| {
+        file["network"]["genesisProfile"] = "system".into();
+        if is_legacy {
+            file["network"]["chaincodes"] = json!([]);
+        }
+    });
+    if is_legacy {
+        project.edit("values.yaml", |file| {
+            file["chaincode"]["runtime"] = "none".into();
+        });
+    }
+    project.edit("configtx.yaml", |file| {
+        let channel = &mut file["Profiles"][files.channels[0]];
+        if is_legacy {
+            channel["Capabilities"] = json!({"V1_4_3": true});
+            channel["Orderer"]["Capabilities"] = json!({"V1_4_2": true});
+        }
+        let mut orderer = channel.as_object_mut().unwrap().remove("Orderer").unwrap();
+        orderer["Addresses"] = orderer["Organizations"][0]["OrdererEndpoints"].take();
+        channel["Consortium"] = "All".into();
+        file["Profiles"]["system"] = json!({
+            "Policies": channel["Policies"], "Capabilities": channel["Capabilities"], "Orderer": orderer,
+            "Consortiums": {"All": {"Organizations": channel["Application"]["Organizations"]}},
+        });
+    });
 }
