@@ -31,18 +31,20 @@ const RISKY: [&str; 6] = [
     "capability",
 ];
 
-/// Chooses up to three edits. The first sequences have only everyday edits, so that each of these
-/// is demanded with any seed.
+/// Chooses up to three edits. The first sequence adds what risky edits change or remove. The next
+/// ones each have another risky edit, so that all of these are tried with any seed.
 fn choose(rng: &mut Rng, round: u32) -> Vec<&'static str> {
-    if let Some(edits) = EVERYDAY.chunks(2).nth(round as usize - 1) {
-        return edits.to_vec();
+    if round == 1 {
+        return vec!["collection", "new org"];
     }
-    (0..=rng.usize(..3))
-        .map(|_| match rng.usize(..3) {
-            0 => rng.choice(RISKY).unwrap(),
-            _ => rng.choice(EVERYDAY).unwrap(),
-        })
-        .collect()
+    let count = rng.usize(1..=2);
+    let mut edits = rng.choose_multiple(EVERYDAY, count);
+    match RISKY.get(round as usize - 2) {
+        Some(risky) => edits.push(risky),
+        None if rng.usize(..3) == 0 => edits.extend(rng.choice(RISKY)),
+        None => {}
+    }
+    edits
 }
 
 /// Makes one edit. `round` is a number that grows.
@@ -96,7 +98,8 @@ fn state(network: &Network) -> String {
         .replace(&network.name, "")
 }
 
-/// `FABKUBE_SEED` selects other sequences. Each begins where the previous one has ended.
+/// `FABKUBE_SEED` selects other sequences, and `FABKUBE_CASES` their number. Each begins where the
+/// previous one has ended.
 pub fn long_pipe_agrees_with_apply() {
     let mut rng = Rng::with_seed(test_sampling::seed());
     let files = Files::one_org(2);
@@ -105,7 +108,7 @@ pub fn long_pipe_agrees_with_apply() {
     applied.apply("").unwrap();
     let mut last = state(&piped);
 
-    for round in 1..=30 {
+    for (round, _) in (1..).zip(test_sampling::seeds(12)) {
         let before = piped.files.clone();
         let edits = choose(&mut rng, round);
         let is_risky = edits.iter().any(|kind| RISKY.contains(kind));
