@@ -47,8 +47,8 @@ pub fn joins_signs_and_approves() {
     guest.transact("bus");
     host.has_asset("bus");
 
-    sign_an_update(&mut host, &mut guest);
     upgrade_one_channel_at_a_time(&mut host, &mut guest);
+    sign_an_update(&mut host, &mut guest);
 }
 
 /// A majority of the administrators is now both of them.
