@@ -238,6 +238,7 @@ fn a_clone_finds_what_a_deployer_would_lack_with_git() {
     project.ok(CHECK);
 
     project.append("values.yaml", "ca: {enabled: true}\n");
-    save(&project);
+    project.ok("render");
+    seal(&project, "ssh").ok();
     finds("FK1052");
 }

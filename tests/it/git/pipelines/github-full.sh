@@ -1,6 +1,6 @@
-# Written by `fabkube ci`, which stops if you edit it. Checksum: ba1ed874ccb3815a
+# Written by `fabkube ci`, which stops if you edit it. Checksum: d742238dbdc9994e
 # shellcheck shell=bash
-# Settings: {"service":"github","environments":["staging","eu.prod"],"has_environments":true,"renewed":[],"source":"https://example.com/fabkube","branch":"main","runner":"cluster","folder":"net/","key_dir":"crypto-config"}
+# Settings: {"service":"github","environments":["staging","eu.prod"],"has_environments":true,"renewed":["eu.prod"],"source":"https://example.com/fabkube","branch":"main","runner":"cluster","folder":"net/","key_dir":"crypto-config"}
 # Each job of the pipeline runs one function of this script. Your own steps belong in before-deploy.sh.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -112,6 +112,15 @@ If you have merged it, and this message stays, run: git push origin --delete ref
 END
 }
 
+# Keeps what the deployment has learned in a tag, until a pull request brings it to the branch.
+save_lock_file() {
+  if git diff --quiet -- "$lock"; then return; fi
+  git --no-pager diff -- "$lock"
+  git commit --quiet --message "Record the deployment of $name" -- "$lock"
+  git push --quiet --force "$remote" "HEAD:refs/tags/$closing" || fail "make the change above by hand, and merge it before any other"
+  print_closing_commands
+}
+
 # Deploys the network $1. DIGEST confirms destructive steps.
 deploy() {
   select_network "$1"
@@ -131,6 +140,7 @@ deploy() {
   logins=$(mktemp -d -p "$RUNNER_TEMP")
   trap 'rm -rf "$logins"' EXIT
   export KUBECONFIG=$logins/kubeconfig DOCKER_CONFIG=$logins REGISTRY_AUTH_FILE=$logins/config.json
+  export CLOUDSDK_CONFIG=$logins/gcloud AZURE_CONFIG_DIR=$logins/azure AWS_SHARED_CREDENTIALS_FILE=$logins/aws
   base64 --decode <<<"${KUBECONFIG_BASE64:-}" >"$KUBECONFIG"
   local identity=${FABKUBE_IDENTITY:?set this secret for the environment $name}
   unset FABKUBE_IDENTITY KUBECONFIG_BASE64
@@ -139,30 +149,55 @@ deploy() {
 
   [[ -z ${DIGEST:-} ]] || options+=(--confirm "$DIGEST")
   [[ ${LOSE_PRIVATE_DATA:-} != true ]] || options+=(--allow FK1220)
-  local rerun="gh workflow run fabkube.yml -f environment=$name" confirm="-f digest=DIGEST" loss="-f lose_private_data=true"
-  FABKUBE_IDENTITY=$identity fabkube apply --frozen --yes "${options[@]}" ||
+  local rerun="gh workflow run fabkube.yml --ref main -f environment=$name" confirm="-f digest=DIGEST" loss="-f lose_private_data=true"
+  if FABKUBE_IDENTITY=$identity fabkube apply --frozen --yes "${options[@]}"; then
+    git push --quiet --force "$remote" "HEAD:refs/tags/$deployed" ||
+      echo "warning: cannot move the tag $deployed, so reviews show these changes until the next deployment" >&2
+    save_lock_file
+  else
+    # The next run finds the stage of a CA's replacement in the cluster, but no orderer that is gone.
+    grep -q '^replacing:' <(git show "HEAD:./$lock") || save_lock_file
     fail "$name is not deployed. To retry, run: $rerun
-To confirm the destructive steps of the plan above, add its digest: $confirm
+If the plan above has a digest, and you confirm its destructive steps, add: $confirm
 To accept a loss of private data (FK1220), also add: $loss"
-
-  git push --quiet --force "$remote" "HEAD:refs/tags/$deployed" ||
-    echo "warning: cannot move the tag $deployed, so reviews show these changes until the next deployment" >&2
-  if ! git diff --quiet -- "$lock"; then
-    git --no-pager diff -- "$lock"
-    git commit --quiet --message "Record the deployment of $name" -- "$lock"
-    git push --quiet --force "$remote" "HEAD:refs/tags/$closing"
-    print_closing_commands
   fi
 }
 
-# No certificate ends before its CA, so a renewal needs a person.
+# Renews the certificates that are due, and proposes them in one pull request.
 schedule() {
-  local status=0
+  local status=0 paths=(manifests) trees='' branch merge=''
   install_fabkube
-  for name in "${environments[@]}"; do
+  fetch_tags
+  # This warns after half of the time in which a renewal should have been merged.
+  fabkube check --deny-warnings --allow FK0379 || status=1
+  fabkube crypto list --due -e staging || status=1
+  local renewed=(eu.prod)
+  for name in "${renewed[@]}"; do
     select_network "$name"
-    fabkube crypto list --due "${options[@]}" || status=1
+    git diff --quiet "$deployed" HEAD -- "$keys" 2>/dev/null || {
+      echo "error: the newest certificates of $name have not been deployed" >&2
+      status=1
+    }
+    # The render shows a wrong identity long before a certificate is due.
+    fabkube render --frozen --quiet "${options[@]}" >/dev/null && fabkube crypto renew --due "${options[@]}" || status=1
+    paths+=("$keys" "$lock")
+    trees+=$(git rev-parse "HEAD:./$keys")
   done
+  fabkube generate --quiet
+  git add -- "${paths[@]}"
+  if git diff --cached --quiet; then return $status; fi
+
+  # The branch is named after the certificates that it replaces, so no push needs force.
+  branch=renew-certificates-$(git hash-object --stdin <<<"$trees" | cut -c 1-10)
+  if [[ $(git ls-remote "$remote" "refs/heads/$branch") ]]; then
+    echo "note: merge the branch $branch; if it has conflicts, delete it, and the next run renews again" >&2
+    return $status
+  fi
+  git commit --quiet --message "Renew certificates"
+  if [[ ${AUTO_MERGE:-} = true ]] && fabkube diff HEAD~ --accept renewal; then merge=true; fi
+  git push --quiet "$remote" "HEAD:refs/heads/$branch"
+  gh pr create --head "$branch" --base main --title "Renew certificates" --body "The summary of the check shows what this changes."
+  [[ -z $merge ]] || gh pr merge "$branch" --squash --admin --match-head-commit "$(git rev-parse HEAD)"
   return $status
 }
 

@@ -1,4 +1,4 @@
-# Written by `fabkube ci`, which stops if you edit it. Checksum: a20076155e9666aa
+# Written by `fabkube ci`, which stops if you edit it. Checksum: 6ccb6f86347a87ca
 name: fabkube
 on:
   pull_request:
@@ -44,15 +44,31 @@ jobs:
   schedule:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04
+    environment: fabkube-renewal
     steps:
+      - uses: actions/create-github-app-token@v3
+        id: app
+        with:
+          client-id: ${{ secrets.APP_CLIENT_ID }}
+          private-key: ${{ secrets.APP_KEY }}
       - uses: actions/checkout@v7
-        with: {submodules: recursive, fetch-depth: 0}
+        with: {submodules: recursive, fetch-depth: 0, token: "${{ steps.app.outputs.token }}"}
       - uses: actions/cache/restore@v5
         id: cache
         with:
           path: ${{ runner.temp }}/fabkube
           key: fabkube-${{ runner.arch }}-${{ hashFiles('net/.fabkube-version') }}
+      - run: bash net/ci/fabkube.sh install_fabkube
+      - if: steps.cache.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v5
+        with:
+          path: ${{ runner.temp }}/fabkube
+          key: ${{ steps.cache.outputs.cache-primary-key }}
       - run: bash net/ci/fabkube.sh schedule
+        env:
+          FABKUBE_IDENTITY: ${{ secrets.FABKUBE_IDENTITY }}
+          GH_TOKEN: ${{ steps.app.outputs.token }}
+          AUTO_MERGE: ${{ vars.AUTO_MERGE }}
 
   deploy-staging:
     needs: [check]
@@ -71,6 +87,12 @@ jobs:
         with:
           path: ${{ runner.temp }}/fabkube
           key: fabkube-${{ runner.arch }}-${{ hashFiles('net/.fabkube-version') }}
+      - run: bash net/ci/fabkube.sh install_fabkube
+      - if: steps.cache.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v5
+        with:
+          path: ${{ runner.temp }}/fabkube
+          key: ${{ steps.cache.outputs.cache-primary-key }}
       - run: bash net/ci/fabkube.sh deploy staging
         env:
           FABKUBE_IDENTITY: ${{ secrets.FABKUBE_IDENTITY }}
@@ -96,6 +118,12 @@ jobs:
         with:
           path: ${{ runner.temp }}/fabkube
           key: fabkube-${{ runner.arch }}-${{ hashFiles('net/.fabkube-version') }}
+      - run: bash net/ci/fabkube.sh install_fabkube
+      - if: steps.cache.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v5
+        with:
+          path: ${{ runner.temp }}/fabkube
+          key: ${{ steps.cache.outputs.cache-primary-key }}
       - run: bash net/ci/fabkube.sh deploy eu.prod
         env:
           FABKUBE_IDENTITY: ${{ secrets.FABKUBE_IDENTITY }}

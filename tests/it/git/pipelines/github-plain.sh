@@ -1,4 +1,4 @@
-# Written by `fabkube ci`, which stops if you edit it. Checksum: 0a0bc92ae0b0c145
+# Written by `fabkube ci`, which stops if you edit it. Checksum: 4f13b45f5bff5c47
 # shellcheck shell=bash
 # Settings: {"service":"github","environments":["production"],"has_environments":false,"renewed":[],"source":"https://example.com/fabkube","branch":"main","runner":null,"folder":"","key_dir":"crypto-config"}
 # Each job of the pipeline runs one function of this script. Your own steps belong in before-deploy.sh.
@@ -112,6 +112,15 @@ If you have merged it, and this message stays, run: git push origin --delete ref
 END
 }
 
+# Keeps what the deployment has learned in a tag, until a pull request brings it to the branch.
+save_lock_file() {
+  if git diff --quiet -- "$lock"; then return; fi
+  git --no-pager diff -- "$lock"
+  git commit --quiet --message "Record the deployment of $name" -- "$lock"
+  git push --quiet --force "$remote" "HEAD:refs/tags/$closing" || fail "make the change above by hand, and merge it before any other"
+  print_closing_commands
+}
+
 # Deploys the network $1. DIGEST confirms destructive steps.
 deploy() {
   select_network "$1"
@@ -131,6 +140,7 @@ deploy() {
   logins=$(mktemp -d -p "$RUNNER_TEMP")
   trap 'rm -rf "$logins"' EXIT
   export KUBECONFIG=$logins/kubeconfig DOCKER_CONFIG=$logins REGISTRY_AUTH_FILE=$logins/config.json
+  export CLOUDSDK_CONFIG=$logins/gcloud AZURE_CONFIG_DIR=$logins/azure AWS_SHARED_CREDENTIALS_FILE=$logins/aws
   base64 --decode <<<"${KUBECONFIG_BASE64:-}" >"$KUBECONFIG"
   local identity=${FABKUBE_IDENTITY:?set this secret for the environment $name}
   unset FABKUBE_IDENTITY KUBECONFIG_BASE64
@@ -139,19 +149,17 @@ deploy() {
 
   [[ -z ${DIGEST:-} ]] || options+=(--confirm "$DIGEST")
   [[ ${LOSE_PRIVATE_DATA:-} != true ]] || options+=(--allow FK1220)
-  local rerun="gh workflow run fabkube.yml -f environment=$name" confirm="-f digest=DIGEST" loss="-f lose_private_data=true"
-  FABKUBE_IDENTITY=$identity fabkube apply --frozen --yes "${options[@]}" ||
+  local rerun="gh workflow run fabkube.yml --ref main -f environment=$name" confirm="-f digest=DIGEST" loss="-f lose_private_data=true"
+  if FABKUBE_IDENTITY=$identity fabkube apply --frozen --yes "${options[@]}"; then
+    git push --quiet --force "$remote" "HEAD:refs/tags/$deployed" ||
+      echo "warning: cannot move the tag $deployed, so reviews show these changes until the next deployment" >&2
+    save_lock_file
+  else
+    # The next run finds the stage of a CA's replacement in the cluster, but no orderer that is gone.
+    grep -q '^replacing:' <(git show "HEAD:./$lock") || save_lock_file
     fail "$name is not deployed. To retry, run: $rerun
-To confirm the destructive steps of the plan above, add its digest: $confirm
+If the plan above has a digest, and you confirm its destructive steps, add: $confirm
 To accept a loss of private data (FK1220), also add: $loss"
-
-  git push --quiet --force "$remote" "HEAD:refs/tags/$deployed" ||
-    echo "warning: cannot move the tag $deployed, so reviews show these changes until the next deployment" >&2
-  if ! git diff --quiet -- "$lock"; then
-    git --no-pager diff -- "$lock"
-    git commit --quiet --message "Record the deployment of $name" -- "$lock"
-    git push --quiet --force "$remote" "HEAD:refs/tags/$closing"
-    print_closing_commands
   fi
 }
 

@@ -1,4 +1,4 @@
-# Written by `fabkube ci`, which stops if you edit it. Checksum: aef9d62148866f3b
+# Written by `fabkube ci`, which stops if you edit it. Checksum: b293a02b5dc7f285
 name: fabkube
 on:
   pull_request:
@@ -52,6 +52,12 @@ jobs:
         with:
           path: ${{ runner.temp }}/fabkube
           key: fabkube-${{ runner.arch }}-${{ hashFiles('.fabkube-version') }}
+      - run: bash ci/fabkube.sh install_fabkube
+      - if: steps.cache.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v5
+        with:
+          path: ${{ runner.temp }}/fabkube
+          key: ${{ steps.cache.outputs.cache-primary-key }}
       - run: bash ci/fabkube.sh schedule
 
   deploy-production:
@@ -71,6 +77,12 @@ jobs:
         with:
           path: ${{ runner.temp }}/fabkube
           key: fabkube-${{ runner.arch }}-${{ hashFiles('.fabkube-version') }}
+      - run: bash ci/fabkube.sh install_fabkube
+      - if: steps.cache.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v5
+        with:
+          path: ${{ runner.temp }}/fabkube
+          key: ${{ steps.cache.outputs.cache-primary-key }}
       - run: bash ci/fabkube.sh deploy production
         env:
           FABKUBE_IDENTITY: ${{ secrets.FABKUBE_IDENTITY }}
