@@ -110,7 +110,7 @@ fn all_variants_are_golden_files_with_git() {
             "mkdir net; cd net; init
             mkdir -p environments/eu.prod
             printf 'namespaces: {{name: fabric-eu}}\\ncertificates: {{lifetime: 90d}}\\n' >environments/eu.prod/values.yaml
-            fabkube env add staging; ci {service} staging eu.prod --runner cluster 2>~/steps"
+            fabkube env add staging; ci {service} staging eu.prod --runner self-hosted 2>~/steps"
         ));
         for (name, team, folder) in [("plain", plain, ""), ("full", full, "net/")] {
             let golden = root().join(format!("tests/it/git/pipelines/{service}-{name}"));

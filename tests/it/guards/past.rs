@@ -50,7 +50,7 @@ const EXCHANGE: [&str; 2] = [
 ];
 const DATABASES: Row = Row {
     replacements: &[
-        ("{Count: 1}\n    Users", "{Start: 1, Count: 1}\n    Users"),
+        ("Template: {Count: 1}", "Template: {Start: 1, Count: 1}"),
         ("peer0.", "peer1."),
     ],
     ..row("FK1160", ["peer: {stateDatabase: leveldb}", ""], ONLY_DIFF)
