@@ -167,7 +167,12 @@ impl Args {
                 &pending.dir,
                 SecretsMode::Redact,
             )?;
-            pending.stores.prepare_saving(problems)?;
+            if pending.stores.additions.keys.is_empty() {
+                // Saving makes git ignore these keys, and reports those that it cannot.
+                problems.retain(|problem| problem.code != Code::KeysNotIgnored);
+            } else {
+                pending.stores.prepare_saving(problems)?;
+            }
         }
         // As after a `render` that changes nothing, notes that need no action are left to `check`.
         if pending.stores.new_lock == pending.stores.old_lock {
