@@ -334,7 +334,12 @@ fn a_moved_network_has_the_verdict_none_and_opens_in_a_clone_with_git() {
         team.sh("fabkube diff HEAD~ -o json").ok().stdout,
         r#""verdict": "none""#
     );
-    assert_eq!(team.sh("git ls-files manifests | cut -d / -f 2 | uniq").ok().stdout, "staging\n");
+    assert_eq!(
+        team.sh("git ls-files manifests | cut -d / -f 2 | uniq")
+            .ok()
+            .stdout,
+        "staging\n"
+    );
 
     team.sh("git clean -qfdx; fabkube render --frozen; fabkube check --deny-warnings")
         .ok();

@@ -141,9 +141,23 @@ fn the_lock_file_cannot_get_a_node_revoked() {
 }
 
 #[test]
-fn a_list_that_no_secret_can_hold_is_not_written() {
+fn a_long_list_still_renders_and_one_that_no_secret_can_hold_is_not_written() {
+    let project = with_many_serials(13_000);
+    project.ok("crypto revoke many");
+    assert_contains!(project.stdout("render"), "revoked 13000 certificates");
+
+    let project = with_many_serials(16_000);
+    assert_contains!(
+        project.refusal("crypto revoke many"),
+        "--new-key --ca ca.org1.example.com"
+    );
+    assert!(lists(&project).is_empty());
+}
+
+/// A project whose lock file has a user `many` with this number of certificates.
+fn with_many_serials(count: u128) -> Project {
     let project = with_carol(".");
-    let entries = (0..16_000u128).map(|n| format!("2036-01-01 {:032x} k", u128::MAX / 2 - n));
+    let entries = (0..count).map(|n| format!("2036-01-01 {:032x} k", u128::MAX / 2 - n));
     let entries = serde_json::to_string(&entries.collect::<Vec<_>>()).unwrap();
     let line = format!("      {CAROL}:");
     project.replace(
@@ -151,11 +165,7 @@ fn a_list_that_no_secret_can_hold_is_not_written() {
         &line,
         &format!("      many: {entries}\n{line}"),
     );
-    assert_contains!(
-        project.refusal("crypto revoke many"),
-        "--new-key --ca ca.org1.example.com"
-    );
-    assert!(lists(&project).is_empty());
+    project
 }
 
 #[test]

@@ -189,12 +189,17 @@ fn consenter_facts(consenter: &ConsenterEntry) -> Facts {
     facts
 }
 
+/// An org with more revocations gets one fact for all, so that a channel's description fits into its
+/// ConfigMap.
+const MAX_LISTED_REVOCATIONS: usize = 100;
+
 fn msp_facts(msp: &MspContent) -> Facts {
     let certificate_fact = |folder: &str, pem: &[u8]| {
         name_only_fact(format!("{folder} {}", describe_certificates(pem)))
     };
 
     let mut facts = Facts::from([("ID".to_owned(), msp.id.clone())]);
+    let mut revocations = Vec::new();
     for part in &msp.parts {
         let (name, text) = match part {
             MspPart::RootCa(pem) => certificate_fact("cacerts", pem),
@@ -204,7 +209,10 @@ fn msp_facts(msp: &MspContent) -> Facts {
             MspPart::Admin(pem) => certificate_fact("admincerts", pem),
             MspPart::Revocation {
                 serial, ca_name, ..
-            } => name_only_fact(format!("revoked {serial} of {ca_name}")),
+            } => {
+                revocations.push(format!("revoked {serial} of {ca_name}"));
+                continue;
+            }
             MspPart::UnverifiedCrl(crl) => name_only_fact(format!("crls {}", short_digest(crl))),
             MspPart::Unit(unit) => {
                 name_only_fact(format!("OU {}{}", unit.name, issuer_suffix(unit)))
@@ -222,6 +230,14 @@ fn msp_facts(msp: &MspContent) -> Facts {
             }
         };
         facts.insert(name, text);
+    }
+
+    if revocations.len() > MAX_LISTED_REVOCATIONS {
+        let checksum = short_digest(revocations.join("\n").as_bytes());
+        let text = format!("{} certificates, {checksum}", revocations.len());
+        facts.insert("revoked".to_owned(), text);
+    } else {
+        facts.extend(revocations.into_iter().map(name_only_fact));
     }
     facts
 }
