@@ -1,6 +1,6 @@
-# Written by `fabkube ci`, which stops if you edit it. Checksum: d742238dbdc9994e
+# Written by `fabkube ci`, which stops if you edit it. Checksum: 21ba36099c6f8f1d
 # shellcheck shell=bash
-# Settings: {"service":"github","environments":["staging","eu.prod"],"has_environments":true,"renewed":["eu.prod"],"source":"https://example.com/fabkube","branch":"main","runner":"cluster","folder":"net/","key_dir":"crypto-config"}
+# Settings: {"service":"github","environments":["staging","eu.prod"],"has_environments":true,"renewed":["eu.prod"],"source":"https://example.com/fabkube","branch":"main","runner":"self-hosted","folder":"net/","key_dir":"crypto-config"}
 # Each job of the pipeline runs one function of this script. Your own steps belong in before-deploy.sh.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -18,7 +18,7 @@ fail() {
 select_network() {
   name=$1
   options=(-e "$name") deployed=deployed-$name
-  keys=environments/$name/crypto-config lock=environments/$name/fabkube.lock
+  lock=environments/$name/fabkube.lock
   closing=closing-$name
 }
 
@@ -174,12 +174,14 @@ schedule() {
   local renewed=(eu.prod)
   for name in "${renewed[@]}"; do
     select_network "$name"
+    keys=environments/$name/crypto-config
     git diff --quiet "$deployed" HEAD -- "$keys" 2>/dev/null || {
       echo "error: the newest certificates of $name have not been deployed" >&2
       status=1
     }
-    # The render shows a wrong identity long before a certificate is due.
-    fabkube render --frozen --quiet "${options[@]}" >/dev/null && fabkube crypto renew --due "${options[@]}" || status=1
+    fabkube crypto renew --due "${options[@]}" || status=1
+    # This shows a wrong identity long before a certificate is due.
+    fabkube render --frozen --quiet "${options[@]}" >/dev/null || status=1
     paths+=("$keys" "$lock")
     trees+=$(git rev-parse "HEAD:./$keys")
   done

@@ -1,4 +1,4 @@
-# Written by `fabkube ci`, which stops if you edit it. Checksum: 6ccb6f86347a87ca
+# Written by `fabkube ci`, which stops if you edit it. Checksum: af1c535111600131
 name: fabkube
 on:
   pull_request:
@@ -46,7 +46,7 @@ jobs:
     runs-on: ubuntu-24.04
     environment: fabkube-renewal
     steps:
-      - uses: actions/create-github-app-token@v3
+      - uses: actions/create-github-app-token@v3.5.0
         id: app
         with:
           client-id: ${{ secrets.APP_CLIENT_ID }}
@@ -78,7 +78,7 @@ jobs:
     environment: "staging"
     concurrency: fabkube-staging
     permissions: {contents: write, id-token: write}
-    runs-on: "cluster"
+    runs-on: "self-hosted"
     steps:
       - uses: actions/checkout@v7
         with: {submodules: recursive, fetch-depth: 0}
@@ -109,7 +109,7 @@ jobs:
     environment: "eu.prod"
     concurrency: fabkube-eu.prod
     permissions: {contents: write, id-token: write}
-    runs-on: "cluster"
+    runs-on: "self-hosted"
     steps:
       - uses: actions/checkout@v7
         with: {submodules: recursive, fetch-depth: 0}

@@ -1,4 +1,4 @@
-# Written by `fabkube ci`, which stops if you edit it. Checksum: 4f13b45f5bff5c47
+# Written by `fabkube ci`, which stops if you edit it. Checksum: eaf76f8f4e69b8f5
 # shellcheck shell=bash
 # Settings: {"service":"github","environments":["production"],"has_environments":false,"renewed":[],"source":"https://example.com/fabkube","branch":"main","runner":null,"folder":"","key_dir":"crypto-config"}
 # Each job of the pipeline runs one function of this script. Your own steps belong in before-deploy.sh.
@@ -18,7 +18,7 @@ fail() {
 select_network() {
   name=$1
   options=() deployed=deployed
-  keys=crypto-config lock=fabkube.lock
+  lock=fabkube.lock
   closing=closing-$name
 }
 
