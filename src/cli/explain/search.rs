@@ -2,7 +2,7 @@
 
 use super::sections::Section;
 use rust_stemmers::{Algorithm, Stemmer};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Words of questions that say nothing about their subject.
 const STOP_WORDS: &str = "a an and are can do does for from how i in is it my of on or the to what \
@@ -14,7 +14,7 @@ const HEADING_WEIGHT: f64 = 1.5;
 /// Splits texts into the stems of their words, and stems each word once.
 struct Tokenizer {
     stemmer: Stemmer,
-    stems: HashMap<String, String>,
+    stems: BTreeMap<String, String>,
 }
 
 impl Tokenizer {
@@ -94,7 +94,7 @@ impl Document {
 pub(super) fn search<'a>(sections: &'a [Section], query: &str) -> Vec<&'a Section> {
     let mut tokenizer = Tokenizer {
         stemmer: Stemmer::create(Algorithm::English),
-        stems: HashMap::new(),
+        stems: BTreeMap::new(),
     };
     let documents: Vec<_> = sections
         .iter()

@@ -133,6 +133,14 @@ pub(super) fn seal_for_ci(
         })?;
     }
 
+    remaining_work(&networks, &public_keys)
+}
+
+/// `public_keys` are those that CI must have, by the service's environment.
+fn remaining_work(
+    networks: &[NetworkKeys<'_>],
+    public_keys: &BTreeMap<&String, String>,
+) -> Result<CiKeys, Stop> {
     let mut keys = CiKeys::default();
     let old_entries = || {
         networks
@@ -140,7 +148,7 @@ pub(super) fn seal_for_ci(
             .flat_map(|network| &network.old_list)
             .flat_map(RecipientList::entries)
     };
-    for (environment, key) in &public_keys {
+    for (environment, key) in public_keys {
         let file = key_file(environment, key)?;
         if fabkube_fs::named::exists(&file)? {
             keys.files
