@@ -78,7 +78,7 @@ pub const EDITS: &[Edit] = &[
     edit("a new peer", "pipe", |files| _ = files.orgs.insert(1, 3)),
     edit("a new org", "pipe", |files| _ = files.orgs.insert(3, 1)),
     edit("a new channel", "pipe", |files| files.channels.push("third")),
-    edit("a new user without a Secret", "none", |files| files.replacements.push(("Users:\n    Count: 1", "Users:\n    Count: 2"))).piped_by_image(),
+    edit("a new user without a Secret", "pipe", |files| files.replacements.push(("Users:\n    Count: 1", "Users:\n    Count: 2"))).piped_by_image(),
     edit("a chaincode's version", "pipe", |files| files.chaincode["version"] = "1.1".into()),
     edit("a chaincode's image", "pipe", |files| files.chaincode["image"] = "assets:2.0".into()),
     edit("a chaincode's policy", "pipe", |files| files.set_policy("OR('Org1MSP.peer')")),
