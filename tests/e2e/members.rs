@@ -43,15 +43,17 @@ pub fn long_in_their_own_namespaces() {
 
         let at_first = count_objects(&network);
         network.files.chaincode["version"] = "1.1".into();
+        network.green();
+        has_no_leftovers(&network, &at_first);
+
         if way == Way::Image {
             // Only the auditor can sign this update, and only a partner can send it.
             network
                 .files
                 .replacements
                 .push(("'Org0MSP.peer'", "'Org0MSP.member'"));
+            network.green();
         }
-        network.green();
-        has_no_leftovers(&network, &at_first);
     }
 }
 
