@@ -182,7 +182,8 @@ fn move_network(
     }
 
     let store = fabkube_crypto::open_key_store(&shared.crypto_dir())?;
-    if !fabkube_crypto::sealed_files(&store)?.is_empty() {
+    let has_sealed_keys = !fabkube_crypto::sealed_files(&store)?.is_empty();
+    if has_sealed_keys {
         let list = require_list(&store)?;
         // This writes nothing, but fails unless each key's own file confirms the list.
         fabkube_crypto::reseal(
@@ -213,7 +214,7 @@ fn move_network(
         recipients.retain(|recipient| recipient.access != Access::Removed);
         // Only the run that has unsealed the keys has seen them confirm the list.
         let subject = format!("the keys in `{}`", target.crypto_dir().display());
-        if moves.is_empty() && !identity::agrees_to_recipients(&subject, recipients.iter()) {
+        if !has_sealed_keys && !identity::agrees_to_recipients(&subject, recipients.iter()) {
             let help = advice!(
                 "run this command in a terminal, or name them: {}",
                 command::fabkube(format!(
