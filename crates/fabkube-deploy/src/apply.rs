@@ -72,14 +72,17 @@ pub async fn apply(
     // The run may have created claims, however it has ended.
     apply_run.protect_unplanned_volumes().await;
     let project = &apply_run.target.options.project;
-    users
-        .add_saved(&fabkube_pipeline::load_lock(project, &mut Problems::new()).unwrap_or_default());
+    let saved_lock = discarding_warnings(|problems| fabkube_pipeline::load_lock(project, problems));
+    if let Ok(lock) = &saved_lock {
+        users.add_saved(lock);
+    }
     if matches!(result, Some(Ok(()))) {
         users.drop_revoked();
     }
     // A certificate is valid as soon as it exists, so the users of a failed run count too.
     let recorded = if apply_run.has_consent {
-        users.record(&apply_run.target.live.cluster).await
+        let recorded = users.record(&apply_run.target.live.cluster).await;
+        recorded.and(saved_lock.map(drop))
     } else {
         Ok(())
     };
@@ -326,21 +329,23 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         }
 
         // No later run can learn these two again, so even a frozen one saves them.
-        if let Some(removed) = options
+        let removed = options
             .removed_orderers
             .as_ref()
-            .filter(|_| options.is_frozen)
-        {
-            discarding_warnings(|problems| {
-                fabkube_pipeline::save_removed_orderers(&options.project, removed, problems)
-            })?;
+            .filter(|_| options.is_frozen);
+        if removed.is_none() && options.ca_rotations.is_none() {
+            return Ok(());
         }
-        if let Some(ca_rotations) = &options.ca_rotations {
-            discarding_warnings(|problems| {
-                fabkube_pipeline::save_ca_rotations(&options.project, ca_rotations, problems)
-            })?;
-        }
-        Ok(())
+        discarding_warnings(|problems| {
+            let mut lock = fabkube_pipeline::load_lock(&options.project, problems)?;
+            if let Some(removed) = removed {
+                lock.record_removed_orderers(removed);
+            }
+            if let Some(ca_rotations) = &options.ca_rotations {
+                lock.ca_rotations.clone_from(ca_rotations);
+            }
+            lock.save(&options.project.lock_file())
+        })
     }
 }
 

@@ -59,8 +59,6 @@ pub use options::{BuildMode, BuildOptions, DraftPolicy};
 pub use past::Past;
 pub use save::ci::KeyLifetime;
 pub use save::ignored::{commit_advice, warn_of_gitignored_files};
-pub use save::lock_file::{
-    load as load_lock, pin_blocks, save_ca_rotations, save_removed_orderers,
-};
+pub use save::lock_file::{load as load_lock, pin_blocks};
 pub use save::{Additions, Saved, Stores};
 pub use threads::start_threads;

@@ -9,35 +9,12 @@ use fabkube_diagnostics::{
 use fabkube_fs::Dir;
 use fabkube_network::{Addressing, CreatedBy, Network};
 use fabkube_project::Project;
-use fabkube_project::lock::{Lock, LockPolicy, Replacements};
+use fabkube_project::lock::{Lock, LockPolicy};
 use fabkube_project::store::Store;
 
 /// The lock file of a project; empty if it has none.
 pub fn load(project: &Project, problems: &mut Problems) -> Result<Lock, Stop> {
     Lock::load(&project.lock_file(), LockPolicy::RejectConflicts, problems)
-}
-
-/// Writes the progress of CA replacements in the cluster to the lock file, so that commands without
-/// access to the cluster use the same keys.
-pub fn save_ca_rotations(
-    project: &Project,
-    replacing: &Replacements,
-    problems: &mut Problems,
-) -> Result<(), Stop> {
-    let mut lock = load(project, problems)?;
-    lock.ca_rotations.clone_from(replacing);
-    lock.save(&project.lock_file())
-}
-
-/// Records in the lock file the orderers that only the cluster has had.
-pub fn save_removed_orderers(
-    project: &Project,
-    removed: &fabkube_project::lock::RemovedOrderers,
-    problems: &mut Problems,
-) -> Result<(), Stop> {
-    let mut lock = load(project, problems)?;
-    lock.record_removed_orderers(removed);
-    lock.save(&project.lock_file())
 }
 
 /// Pins the project's genesis blocks in its lock file, before a command that relies on them. A lock
