@@ -142,17 +142,16 @@ impl<'a> Revocation<'a> {
         store: &Store,
         new_cert: Option<&Certificate>,
     ) -> Result<(), Stop> {
-        for (dir, msp) in self.stored_org.msps(self.org) {
-            // A user's MSP (`users/NAME/msp`) lists that user in `admincerts`, as in cryptogen.
-            // That folder must not become empty, so skip it if there is no new certificate.
-            let is_user_msp = dir
-                .parent()
-                .and_then(Path::parent)
-                .is_some_and(|folder| folder.ends_with(layout::USERS_DIR));
-            if is_user_msp && new_cert.is_none() {
-                continue;
-            }
+        // A user's MSP lists that user in `admincerts`, as in cryptogen. That folder must not
+        // become empty, so it stays unless there is a new certificate.
+        let member_msps = self
+            .stored_org
+            .members_of(self.org)
+            .filter(|(member, _)| new_cert.is_some() || !matches!(member, Member::User(_)))
+            .map(|(member, stored)| (layout::member_msp_dir(self.org, member), &stored.msp));
+        let org_msp = (layout::org_msp_dir(self.org), &self.stored_org.msp);
 
+        for (dir, msp) in std::iter::once(org_msp).chain(member_msps) {
             // The new certificate is listed once, even if it replaces several old ones.
             let mut unwritten_cert = new_cert;
             for file in msp.admincerts.iter().filter(|file| self.revokes(file)) {
