@@ -135,7 +135,7 @@ fn offer(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let dir = project.crypto_dir();
-    if !identity::agrees_to_recipients(&format!("the keys in `{}`", dir.display()), owners.iter()) {
+    if !identity::agrees_to_recipients(&format!("the keys in `{}`", dir.display()), owners) {
         report::line(
             "note: the new keys are not sealed: name their recipients with `--to`, in the command `ci` or `crypto seal`",
         );
@@ -210,11 +210,10 @@ fn move_network(
     let target = environment();
     let store = Store::open(&target.crypto_dir())?;
     if let Some(list) = RecipientList::read(&store)? {
-        let mut recipients: Vec<_> = list.entries().into_iter().cloned().collect();
-        recipients.retain(|recipient| recipient.access != Access::Removed);
+        let recipients: Vec<_> = list.current().into_iter().cloned().collect();
         // Only the run that has unsealed the keys has seen them confirm the list.
         let subject = format!("the keys in `{}`", target.crypto_dir().display());
-        if !has_sealed_keys && !identity::agrees_to_recipients(&subject, recipients.iter()) {
+        if !has_sealed_keys && !identity::agrees_to_recipients(&subject, &recipients) {
             let help = advice!(
                 "run this command in a terminal, or name them: {}",
                 command::fabkube(format!(
@@ -222,7 +221,7 @@ fn move_network(
                     folder.file_name().unwrap_or_default().display()
                 ))
             );
-            let message = "nobody has confirmed the recipients of the moved keys";
+            let message = "the recipients of the moved keys are not confirmed";
             return Err(Problem::new(Code::UnconfirmedRecipients, message)
                 .help(help)
                 .into());

@@ -1,7 +1,7 @@
 //! The user's private key for sealed keys, and the question before keys are sealed for a list.
 
 use super::terminal;
-use fabkube_crypto::{Access, Identities, ListedRecipient, RecipientList};
+use fabkube_crypto::{Identities, ListedRecipient, RecipientList};
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Problem, Stop, advice, command};
 use fabkube_fs::process::IDENTITY_VARIABLE;
@@ -76,10 +76,10 @@ pub(super) fn confirm_recipients(
 ) -> Result<(), Stop> {
     let keys = count(key_count, "key");
     let subject = format!("{keys} in `{}`", project.crypto_dir().display());
-    if agrees_to_recipients(&subject, list.entries().into_iter()) {
+    if agrees_to_recipients(&subject, list.current()) {
         return Ok(());
     }
-    let message = format!("nobody has confirmed the recipients of {keys}");
+    let message = format!("the recipients of {keys} are not confirmed");
     let help = advice!(
         "run this command in a terminal, and confirm them; or run {}, and name all recipients: {}",
         command::fabkube("render --secrets redact >/dev/null"),
@@ -93,10 +93,10 @@ pub(super) fn confirm_recipients(
 /// Whether a person in a terminal agrees that these recipients get the keys that `subject` names.
 pub(super) fn agrees_to_recipients<'a>(
     subject: &str,
-    recipients: impl Iterator<Item = &'a ListedRecipient>,
+    recipients: impl IntoIterator<Item = &'a ListedRecipient>,
 ) -> bool {
     let mut question = format!("{subject} can only be sealed if you confirm these recipients:\n");
-    for entry in recipients.filter(|entry| entry.access != Access::Removed) {
+    for entry in recipients {
         let _ = writeln!(question, "  {entry}");
     }
     terminal::is_interactive()

@@ -169,8 +169,7 @@ impl EditArgs {
         let mut ci_names = BTreeSet::new();
         for (project, mut resealed) in all {
             resealed.store.commit()?;
-            let mut entries = resealed.list.entries();
-            entries.retain(|entry| entry.access != Access::Removed);
+            let entries = resealed.list.current();
             let names = entries.iter().map(|entry| entry.name.clone());
             ci_names.extend(names.filter(|name| name.starts_with(pipeline::RECIPIENT_PREFIX)));
             report::line(format!(
@@ -254,7 +253,7 @@ impl EditArgs {
             .iter()
             .all(|entry| entry.access != Access::Owner)
         {
-            let message = "without an owner, nobody could unseal the keys of the CAs";
+            let message = "the keys of the CAs need at least one owner";
             return Err(option_error(
                 "--remove",
                 message,

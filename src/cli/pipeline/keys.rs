@@ -23,17 +23,18 @@ fn recipient_name(environment: &str) -> String {
 struct NetworkKeys<'a> {
     project: &'a Project,
     old_list: Option<RecipientList>,
-    /// By the name of the service's environment.
+    /// The access that CI's key needs, by the name of the service's environment.
     needed_access: BTreeMap<String, Access>,
 }
 
 impl NetworkKeys<'_> {
     fn current_keys(&self, environment: &str) -> Vec<ListedRecipient> {
-        let entries = self.old_list.iter().flat_map(RecipientList::entries);
+        let entries = self.old_list.iter().flat_map(RecipientList::current);
         let name = recipient_name(environment);
-        let is_current =
-            |entry: &&ListedRecipient| entry.name == name && entry.access != Access::Removed;
-        entries.filter(is_current).cloned().collect()
+        entries
+            .filter(|entry| entry.name == name)
+            .cloned()
+            .collect()
     }
 }
 
@@ -42,7 +43,7 @@ impl NetworkKeys<'_> {
 pub(super) struct CiKeys {
     /// The files to give to the service, by its environment.
     pub files: Vec<(String, String)>,
-    /// The environments among those that have had no key before.
+    /// The environments in `files` that have had no key before.
     pub awaiting_first_key: Vec<String>,
     /// The names of CI's recipients that no job uses any more.
     pub unneeded_recipients: BTreeSet<String>,
@@ -136,7 +137,7 @@ pub(super) fn seal_for_ci(
     remaining_work(&networks, &public_keys)
 }
 
-/// `public_keys` are those that CI must have, by the service's environment.
+/// What the user has yet to do, if CI must have `public_keys`, by the service's environment.
 fn remaining_work(
     networks: &[NetworkKeys<'_>],
     public_keys: &BTreeMap<&String, String>,

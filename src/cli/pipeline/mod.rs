@@ -239,7 +239,7 @@ impl Args {
             if RecipientList::read(&Store::open(&project.crypto_dir())?)?.is_none() {
                 starts_list = true;
                 if self.to.is_empty() {
-                    let message = "nobody could unseal these keys except CI";
+                    let message = "only CI could unseal these keys";
                     let help = "add `--to` with your public key, such as `--to ~/.ssh/id_ed25519.pub`, and with that of each colleague";
                     let place = Place::file(&project.crypto_dir());
                     return Err(Problem::new(Code::InvalidPipeline, message)

@@ -91,7 +91,7 @@ fn assert_seals_nothing(project: &Project) {
     let before = committed(&project);
     for line in ["generate", "crypto seal", "generate --check"] {
         let report = as_owner(&project, line).wrong().stderr;
-        assert_lacks!(report, "nobody has confirmed");
+        assert_lacks!(report, "are not confirmed");
     }
     assert_contains!(
         seal_for(&project, "--add-deployer ci.pub").wrong().stderr,
@@ -200,7 +200,7 @@ fn a_pull_request_with_its_own_cas_gains_no_existing_key() {
     as_owner(&project, "generate").wrong();
     assert_lacks!(
         as_owner(&project, "crypto seal").wrong().stderr,
-        "nobody has confirmed"
+        "are not confirmed"
     );
     assert!(
         keys_of(&project, "ci.txt")
@@ -236,7 +236,7 @@ fn the_last_owner_and_an_unknown_name_cannot_be_removed() {
         seal_for(&project, "--remove owner.pub ssh.pub")
             .wrong()
             .stderr,
-        "without an owner"
+        "at least one owner"
     );
     assert_contains!(
         seal_for(&project, "--remove nobody").wrong().stderr,
@@ -255,7 +255,7 @@ fn a_new_org_is_sealed_only_after_a_yes_with_script() {
     let before = committed(&project);
     assert_contains!(
         as_owner(&project, "generate").wrong().stderr,
-        "nobody has confirmed"
+        "are not confirmed"
     );
     assert_contains!(
         answering(&project, "generate", "n").wrong().stdout,

@@ -348,6 +348,22 @@ fn a_moved_network_has_the_verdict_none_and_opens_in_a_clone_with_git() {
     team.sh("fabkube env add ../prod").wrong();
 }
 
+#[test]
+#[ignore = "needs git"]
+fn a_move_seals_nothing_for_a_planted_list_with_git() {
+    let team = Team::new("init; fabkube generate");
+    let list = format!("owner {} outsider\n", public("ci").trim());
+    team.push(
+        "main",
+        &format!("mkdir crypto-config/sealed; printf '{list}' >crypto-config/sealed/recipients"),
+    );
+    assert_contains!(
+        team.sh("fabkube env add staging --move").wrong().stderr,
+        "are not confirmed"
+    );
+    assert_eq!(team.sh("find . -name '*.age'").ok().stdout, "");
+}
+
 /// The function that installs fabkube for each service, followed by a call of that program.
 fn install_scripts() -> [String; 2] {
     SERVICES.map(|service| {

@@ -148,6 +148,13 @@ impl RecipientList {
         entries
     }
 
+    /// The entries that are not removed, in the order of [`RecipientList::entries`].
+    pub fn current(&self) -> Vec<&ListedRecipient> {
+        let mut entries = self.entries();
+        entries.retain(|entry| entry.access != Access::Removed);
+        entries
+    }
+
     pub fn get(&self, key: &str) -> Option<&ListedRecipient> {
         self.0.get(key)
     }
