@@ -62,7 +62,7 @@ pub fn pipeline_promotes_an_image() {
     project.sh(has_peer);
     let log = host.run("deploy-prod", "main", digest).unwrap();
     assert!(!log.contains("closing-prod"), "{log}");
-    project.try_sh(has_peer).unwrap_err();
+    assert_eq!(project.sh(&format!("{has_peer} --ignore-not-found")), "");
 }
 
 /// Gives a step of the page this test's service.

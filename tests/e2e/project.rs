@@ -148,6 +148,12 @@ impl Project {
         self.sh_verbatim(&as_typed(script))
     }
 
+    /// Runs a command that must refuse, and not just fail. Returns its output.
+    #[track_caller]
+    pub fn refused(&mut self, command: &str) -> String {
+        self.sh(&format!("code=0; {command} 2>&1 || code=$?; [ $code = 1 ]"))
+    }
+
     /// Runs commands without the [`REPLACEMENTS`].
     #[track_caller]
     pub fn sh_verbatim(&mut self, script: &str) -> String {

@@ -37,12 +37,13 @@ pub fn long_with_image_and_apply_on_fabric_3() {
     let network = &mut start("fabric3", Image, scenario_files("3.1.6"));
     play(network, Image, init);
     play(network, Image, configuration);
+    play(network, Scripts, configuration);
     play(network, Image, chaincode);
-    play(network, Apply, renewal);
+    play(network, Image, renewal);
     play(network, Image, wrong_orderer_setting);
     play(network, Scripts, wrong_peer_setting);
     play(network, Scripts, each_other_way);
-    play(network, Image, missing_orderer);
+    play(network, Apply, missing_orderer);
     play(network, Image, missing_rights);
     play(network, Image, restored_claims);
     play(network, Apply, restored_claims);
@@ -271,7 +272,10 @@ fn missing_orderer(network: &mut Network) {
     network.hold_pod("orderer-orderer0");
     network.files.timeout = "150ms".into();
     network.files.chaincode["version"] = "1.2".into();
-    let reason = network.pipe().unwrap_err();
+    let reason = match network.way {
+        Scripts | Image => network.pipe().unwrap_err(),
+        Apply => network.apply("--timeout 90s").unwrap_err(),
+    };
     assert!(reason.contains("orderer-orderer0"), "{reason}");
     assert_eq!(network.definition()["version"], "1.2");
 

@@ -31,11 +31,11 @@ const RISKY: [&str; 6] = [
     "capability",
 ];
 
-/// Chooses up to three edits. The first sequence adds what risky edits change or remove. The next
+/// Chooses a few edits. The first sequence adds what risky edits change or remove. The next
 /// ones each have another risky edit, so that all of these are tried with any seed.
 fn choose(rng: &mut Rng, round: u32) -> Vec<&'static str> {
     if round == 1 {
-        return vec!["collection", "new org"];
+        return vec!["collection", "new org", "version", "endorsement"];
     }
     let count = rng.usize(1..=2);
     let mut edits = rng.choose_multiple(EVERYDAY, count);
@@ -62,7 +62,10 @@ fn edit(files: &mut Files, kind: &str, rng: &mut Rng, round: u32) {
         "writers" => files.writers = "client",
         "anchor" => files.anchor = 1 - files.anchor,
         "version" => files.chaincode["version"] = format!("1.{round}").into(),
-        "old version" => files.chaincode["version"] = rng.choice(["1.0", "blue"]).unwrap().into(),
+        "old version" if files.chaincode["version"] == "1.0" => {
+            files.chaincode["version"] = "blue".into();
+        }
+        "old version" => files.chaincode["version"] = "1.0".into(),
         "image" if files.chaincode["image"] == "assets:1.0" => {
             files.chaincode["image"] = "assets:2.0".into();
         }

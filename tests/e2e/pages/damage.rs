@@ -28,10 +28,10 @@ pub fn long_damage_with_couchdb() {
     let decoy = "rm -r ledgersData; mkdir -p ledgersData/chains/chains/decoy";
     in_volume(&mut project, "org1-peer1", decoy);
     await_damage(&mut project);
-    project.try_sh("fabkube repair").unwrap_err();
+    project.refused("fabkube repair");
     project.consenting(|project| {
         // The files lack the channel `decoy`, so no other peer would keep its private data.
-        let refusal = project.try_sh("fabkube repair").unwrap_err();
+        let refusal = project.refused("fabkube repair");
         assert!(refusal.contains("FK1220"), "{refusal}");
         project.sh("CONSENT+=' --allow FK1220'");
         repair(project, &start);
@@ -167,7 +167,7 @@ pub fn long_deleted_namespace() {
 #[track_caller]
 fn repair(project: &mut Project, start: &Step) {
     let (status, repair) = script(start).split_once('\n').unwrap();
-    project.try_sh(status).unwrap_err();
+    project.refused(status);
     project.sh(repair);
     project.check();
 }

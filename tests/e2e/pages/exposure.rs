@@ -44,7 +44,8 @@ fn security(project: &mut Project) {
     let query = "peer channel getinfo -c mychannel";
     project.as_admin("", query).unwrap();
     let anonymous = format!("CORE_PEER_TLS_CLIENTAUTHREQUIRED=false {query}");
-    project.as_admin("", &anonymous).unwrap_err();
+    // The script fails if `connect` does.
+    project.as_admin("", &format!("! {anonymous}")).unwrap();
 }
 
 fn production(project: &mut Project) {

@@ -29,7 +29,7 @@ pub fn long_keys() {
 /// All certificates expire, also those with which the Job reaches the orderers.
 fn renew_certificates(project: &mut Project) {
     let expiring = "fabkube crypto list --expiring 90d";
-    project.try_sh(expiring).unwrap_err();
+    project.refused(expiring);
     // None is due yet, so the page's commands only deploy this renewal.
     project.sh("fabkube crypto renew --expiring 90d");
     let before = project.pods();

@@ -31,7 +31,7 @@ pub fn follow_a_channel_and_admit_a_company() {
     within(120, || {
         project.try_sh("(fabkube status || true) | grep 'refuse to send it blocks'")
     });
-    assert!(project.try_sh("fabkube plan --check").is_err());
+    project.refused("fabkube plan --check");
 }
 
 fn found_harbor(project: &mut Project) -> Harbor {

@@ -8,8 +8,8 @@ use edits::{Edit, Outage};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// The edits of a row are piped one after another, and then undone together. Any other edit has its
-/// own row.
+/// The edits of a row are piped alone, and then together, and share one restart of all pods. Any
+/// other edit has its own row.
 const ROWS: [&[&str]; 3] = [
     &["removed orderer", "removed org"],
     &["replaced org", "default port"],
@@ -45,12 +45,18 @@ fn try_each_edit(addressing: &str) {
 
     for (number, (name, row)) in rows.into_iter().enumerate() {
         // A pinned block adds only address overrides to a draft, so it is the harder case.
-        if row.iter().all(|edit| edit.outage == Outage::Never) {
+        let tries_draft = (name, addressing) == ("removed orderer", "domain");
+        if row.iter().all(|edit| edit.outage == Outage::Never) && !tries_draft {
             network.pin_blocks();
         }
-        for edit in row {
-            (edit.make)(&mut network.files);
-            let reason = network.pipe().expect_err(edit.name);
+        // Beside a refused edit, any other would seem to be refused too.
+        let together = (row.len() > 1).then_some(row.as_slice());
+        for edits in row.chunks(1).chain(together) {
+            network.files = original.clone();
+            for edit in edits {
+                (edit.make)(&mut network.files);
+            }
+            let reason = network.pipe().expect_err(edits[0].name);
             assert!(reason.contains("act now"), "{reason}");
         }
         restart_all_pods(&network);

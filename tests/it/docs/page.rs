@@ -120,7 +120,13 @@ fn console(block: &[&str]) -> Vec<Action> {
 /// Fails the test if a program has crashed, has reached its time limit, or is missing. Otherwise, a
 /// test would take that for the refusal that it expects, or hide it by trying again.
 pub fn assert_no_breakdown(command: &str, output: &str) {
-    let signs = ["panicked at", "has not ended in time", "command not found"];
+    let signs = [
+        "panicked at",
+        "has overflowed its stack",
+        "Segmentation fault",
+        "has not ended in time",
+        "command not found",
+    ];
     assert!(
         std::thread::panicking() || !signs.iter().any(|sign| output.contains(sign)),
         "`{command}` has broken down:\n{output}"
