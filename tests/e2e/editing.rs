@@ -46,8 +46,12 @@ pub fn long_edits_after_a_render() {
     create_class(&network);
     network.sh("fabkube render");
 
+    // In another namespace, the peers are new ones, which must keep the database (FK1160).
+    edit_volumes(&mut network.files);
+    network.write();
+    network.sh("fabkube render");
+
     let files = &mut network.files;
-    edit_volumes(files);
     files.values["namespaces"]["name"] = "e2e-moved".into();
     files.values["addressing"] = "domain".into();
     files.batch_size = 7;

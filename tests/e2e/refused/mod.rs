@@ -51,7 +51,9 @@ fn try_each_edit(addressing: &str) {
         }
         // Beside a refused edit, any other would seem to be refused too.
         let together = (row.len() > 1).then_some(row.as_slice());
-        for edits in row.chunks(1).chain(together) {
+        // A draft with fewer orgs would fit the first files too, and the undo would keep it.
+        let alone = if tries_draft { &row[..1] } else { &row };
+        for edits in alone.chunks(1).chain(together) {
             network.files = original.clone();
             for edit in edits {
                 (edit.make)(&mut network.files);
