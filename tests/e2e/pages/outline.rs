@@ -152,7 +152,7 @@ outlines! {
     }
     own_ca "docs/guides/own-ca.md" {
         follow SET_UP 1 "Set up";
-        follow ADD_NODE 1 "Add a peer or an orderer";
+        follow ADD_NODE 1 "Get certificates for a new node";
         follow RENEW 1 "Renew certificates";
         follow EXPOSE 2 "Expose a node";
         follow REPLACE_KEY 2 "Replace a key";
