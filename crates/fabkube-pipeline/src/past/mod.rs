@@ -25,7 +25,7 @@ pub struct Past<'a> {
     /// Its genesis blocks, except those of followed channels.
     blocks: Vec<BlockContent>,
     source: Source,
-    is_meant_to_last: bool,
+    runs: bool,
 }
 
 /// What says that there was an earlier network.
@@ -42,17 +42,12 @@ enum Source {
 impl<'a> Past<'a> {
     /// The network of the last render, which counts as running if it is meant to last.
     pub(crate) fn of_last_render(generated: &'a Generated) -> Result<Self, Stop> {
-        let Generated {
-            network,
-            stores,
-            artifacts,
-            ..
-        } = generated;
+        let stores = &generated.stores;
         let lock = &stores.old_lock;
         let is_replaced = |channel: &String| stores.additions.replaced_blocks.contains_key(channel);
 
         let mut blocks = Vec::new();
-        for block in &artifacts.blocks {
+        for block in &generated.artifacts.blocks {
             // A block that the user has copied back is new to the lock file, and is the running
             // one.
             if block.newest_block.is_none()
@@ -62,7 +57,7 @@ impl<'a> Past<'a> {
                 blocks.extend(read_genesis_block(&block.bytes));
             }
         }
-        for block in stores.kept_blocks(network)? {
+        for block in stores.kept_blocks(&generated.network)? {
             let entry = lock.channels.get(&block.content.channel);
             if is_replaced(&block.content.channel)
                 && entry.is_some_and(|entry| entry.block_hash == block.fingerprint)
@@ -74,7 +69,7 @@ impl<'a> Past<'a> {
             lock,
             blocks,
             source: Source::LockFile,
-            is_meant_to_last: generated.was_meant_to_last,
+            runs: generated.was_meant_to_last,
         })
     }
 
@@ -84,6 +79,7 @@ impl<'a> Past<'a> {
         Ok(Self {
             lock,
             source: Source::Cluster,
+            runs: true,
             ..Self::of_last_render(generated)?
         })
     }
@@ -101,15 +97,13 @@ impl<'a> Past<'a> {
             lock: &base.stores.new_lock,
             blocks: blocks.collect(),
             source: Source::Base,
-            is_meant_to_last: true,
+            runs: true,
         }
     }
 
     /// The problems of the change from this network to `generated`.
     pub fn judge(&self, generated: &Generated) -> Result<Vec<Problem>, Stop> {
-        let Generated {
-            network, stores, ..
-        } = generated;
+        let (network, stores) = (&generated.network, &generated.stores);
         // A new network does not change whose namespaces these are.
         let namespace_lock = stores.replaced_lock.as_ref().unwrap_or(self.lock);
 
@@ -121,10 +115,6 @@ impl<'a> Past<'a> {
         problems.extend(databases::problems(self, network, &stores.old_lock));
         problems.extend(users::problems(self, generated)?);
         Ok(problems)
-    }
-
-    fn runs(&self) -> bool {
-        self.source != Source::LockFile || self.is_meant_to_last
     }
 
     /// Whether starting again is a remedy that a help should offer.

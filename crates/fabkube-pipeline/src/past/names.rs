@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// The problem that a running network has got another name.
 pub(super) fn renamed_network(past: &Past<'_>, network: &Network) -> Option<Problem> {
     let old_name = &past.lock.network_name;
-    if !past.runs() || old_name.is_empty() || *old_name == network.name {
+    if !past.runs || old_name.is_empty() || *old_name == network.name {
         return None;
     }
     let message = format!(
@@ -111,7 +111,7 @@ fn reused_names_problem(past: &Past<'_>, org: &Org, reused_names: &[&str]) -> Pr
         ValuesFile,
         org.domain
     );
-    let (code, help) = if past.runs() {
+    let (code, help) = if past.runs {
         let code = Code::ExchangedVolumes;
         (code, refusal_help(past, code, help))
     } else {

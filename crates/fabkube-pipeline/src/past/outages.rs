@@ -99,9 +99,7 @@ struct Edit<'a> {
 impl<'a> Edit<'a> {
     fn since(generated: &'a Generated, past: &'a Past<'_>) -> Self {
         let old_lock = past.lock;
-        let Generated {
-            network, stores, ..
-        } = generated;
+        let (network, stores) = (&generated.network, &generated.stores);
         let (remaining_nodes, removed_nodes) = previous_nodes(old_lock)
             .into_iter()
             .partition(|old| network.nodes().any(|node| old.is_same_workload(node)));
@@ -171,7 +169,8 @@ impl<'a> Edit<'a> {
                 .network
                 .nodes()
                 .any(|node| node.is_external_host(&address.host));
-            return is_own_host && !is_in_files && !self.removes_orderer();
+            let removes_orderer = self.removed_nodes.iter().any(PreviousNode::is_orderer);
+            return is_own_host && !is_in_files && !removes_orderer;
         };
         !node.is_external_host(&address.host)
             && !node.service_ports.iter().any(|port| {
@@ -197,10 +196,6 @@ impl<'a> Edit<'a> {
             }
         }
         addresses
-    }
-
-    fn removes_orderer(&self) -> bool {
-        self.removed_nodes.iter().any(PreviousNode::is_orderer)
     }
 
     /// Finds the host of a removed orderer that would lead to a new StatefulSet, with an empty

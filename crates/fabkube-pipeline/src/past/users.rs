@@ -39,7 +39,7 @@ pub(super) fn problems(past: &Past<'_>, generated: &Generated) -> Result<Vec<Pro
     let mut cases = Vec::new();
     for org in &network.orgs {
         let has_left_channels = knows_members && !network.has_channel_member(&org.msp_id);
-        if !(past.runs() || stores.new_lock.is_pinned()) || has_left_channels {
+        if !(past.runs || stores.new_lock.is_pinned()) || has_left_channels {
             continue;
         }
 
@@ -52,7 +52,7 @@ pub(super) fn problems(past: &Past<'_>, generated: &Generated) -> Result<Vec<Pro
         let users = OrgUsers::new(org, material.public().org(org.id), &stores.keys);
         for leaver in users.leavers(old_lock.unwrap_or(&no_lock))? {
             // The run that pins a draft asks only about administrators.
-            if !past.runs() && !leaver.is_admin {
+            if !past.runs && !leaver.is_admin {
                 continue;
             }
             cases.push(Case {
