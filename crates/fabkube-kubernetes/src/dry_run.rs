@@ -58,6 +58,7 @@ impl Cluster {
             dry_run_manifest,
             outdated_claim_templates,
         } = keep_live_claim_templates(live, manifest);
+        let has_live_pods = dry_run_manifest["spec"]["template"] != manifest["spec"]["template"];
         let dry_run_result = match self
             .server_side_apply(manifests, object, &dry_run_manifest, WriteMode::DryRun)
             .await
@@ -77,12 +78,11 @@ impl Cluster {
             Err(error) => return state_from_error(error),
         };
         if let Some(object_after_apply) = &object_after_apply {
-            // The dry run shows all changes except those of claim templates.
-            if outdated_claim_templates.is_some() {
-                changed_fields.retain(|field| field.path.contains(CLAIM_TEMPLATES));
-            } else {
-                changed_fields.clear();
-            }
+            // The dry run shows all changes, except in the parts that it took from the live object.
+            changed_fields.retain(|field| {
+                (outdated_claim_templates.is_some() && field.path.contains(CLAIM_TEMPLATES))
+                    || (has_live_pods && field.path.starts_with("spec.template."))
+            });
             changed_fields.extend(changes_by_manifest(live, manifest, object_after_apply));
         }
 
