@@ -1,7 +1,8 @@
 //! The warnings that BASE lacks are part of the result.
 
-use super::Pair;
+use super::{Pair, subjects};
 use crate::render::drafts::{Files, project_with};
+use crate::support::Project;
 use serde_json::json;
 
 const OUTSIDER: &str = "AND('Org1MSP.peer', 'Org3MSP.peer')";
@@ -54,4 +55,28 @@ fn a_warning_about_expiry_is_shown_but_passes() {
         .ok("crypto renew --node peer0.org1.example.com --set certificates.lifetime=30d");
     pair.head.let_days_pass(29);
     assert_contains!(pair.diff("--accept pipe").ok().stdout, "warning[FK0363]");
+}
+
+#[test]
+fn the_objects_in_the_namespace_of_a_reverted_org_are_left_over() {
+    let mut files = Files::default();
+    files.values["namespaces"]["mode"] = "per-org".into();
+    files.values["namespaces"]["create"] = true.into();
+    let reverted = deployed(&files).head;
+    let mut more_files = files.clone();
+    more_files.orgs.insert(3, 1);
+    let base = Project::copy_of(reverted.path());
+    more_files.write(base.path(), "p");
+    base.ok("render");
+
+    let mut pair = Pair::of(base);
+    files.write(pair.head.path(), "p");
+    assert_eq!(subjects(&pair.json(), "delete StatefulSet").len(), 1);
+
+    pair.head = reverted;
+    assert_eq!(subjects(&pair.json(), "delete StatefulSet"), [""; 0]);
+    assert_contains!(
+        pair.json().to_string(),
+        "the manifests no longer have the StatefulSet"
+    );
 }

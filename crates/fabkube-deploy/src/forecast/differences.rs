@@ -4,10 +4,11 @@ use super::Side;
 use super::fields::{self, FieldChange};
 use fabkube_desired::ObjectKey;
 use fabkube_kubernetes::offline;
+use fabkube_project::lock::folder_key;
 use fabkube_reconcile::observed::ObjectState;
 use fabkube_render::ComparableManifest;
 use rayon::prelude::*;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How each differing object differs, also those of the Jobs.
 pub(super) struct Differences(BTreeMap<ObjectKey, Difference>);
@@ -99,11 +100,13 @@ impl Differences {
             states.insert(object.clone(), state);
         }
 
+        let forgotten = forgotten_namespaces(base, head);
         let (objects, removed): (Vec<_>, Vec<_>) = base
             .manifests
             .network
             .iter()
             .filter(|(object, _)| head.manifests.get(object).is_none())
+            .filter(|(object, _)| !forgotten.contains(object.key.namespace.as_str()))
             .map(|(object, old)| (object, &old.manifest))
             .unzip();
         let remaining: Vec<_> = head
@@ -120,4 +123,21 @@ impl Differences {
         }
         states
     }
+}
+
+/// The namespaces of BASE in which `apply` deletes nothing, because neither the files nor the lock
+/// file know the CA of an org there. That happens after a `git revert`.
+fn forgotten_namespaces<'a>(base: &'a Side, head: &Side) -> BTreeSet<&'a str> {
+    let head = &head.build.generated;
+    let old_orgs = &base.build.generated.network.orgs;
+    let known_orgs = old_orgs.iter().filter(|org| {
+        let dir = folder_key(&org.dir());
+        head.stores.new_lock.orgs.contains_key(&dir) || head.stores.old_lock.orgs.contains_key(&dir)
+    });
+
+    let mut namespaces: BTreeSet<_> = old_orgs.iter().map(|org| org.namespace.as_str()).collect();
+    for org in known_orgs.chain(&head.network.orgs) {
+        namespaces.remove(org.namespace.as_str());
+    }
+    namespaces
 }
