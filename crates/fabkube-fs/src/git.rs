@@ -5,7 +5,7 @@
 
 use crate::error::Result;
 use crate::gitignore::{self, GitRules, escape_glob, rule_for_path};
-use crate::{Dir, FileMode, git_index, to_slash_path};
+use crate::{Dir, FileMode, KeyListings, git_index, to_slash_path};
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -47,6 +47,7 @@ impl Dir {
     pub fn committable_files_after_git_init(
         &self,
         project: &Dir,
+        listings: &KeyListings,
         is_wanted: impl Fn(&Path) -> bool + Sync,
     ) -> FileListResult {
         let wanted = |files: Vec<PathBuf>| -> Vec<PathBuf> {
@@ -62,14 +63,19 @@ impl Dir {
 
         let list_unignored_files = || -> Result<Vec<PathBuf>> {
             let mut ignore_rules = GitRules::from_gitignore_files(self, project)?;
+            let all_files = match listings.take(self) {
+                Some(files) => files,
+                None => self.files_and_links(Dir::itself())?,
+            };
             let mut files = Vec::new();
-            for file in wanted(self.files_and_links(Dir::itself())?) {
+            for file in wanted(all_files) {
                 if !ignore_rules
                     .ignores_below(&self.real_path().join(&file), project.real_path())?
                 {
                     files.push(file);
                 }
             }
+            files.sort();
             Ok(files)
         };
         list_unignored_files().map_err(|error| GitError {

@@ -4,8 +4,10 @@
 use crate::error::{RefusalReason, Result, broken_link_error, check_no_merge_conflict};
 use crate::{Dir, SecretBytes, links};
 use rayon::prelude::*;
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
 
 /// A folder whose private keys may be opened.
 #[derive(Clone, Debug)]
@@ -33,10 +35,22 @@ impl KeyDir {
     }
 }
 
+/// The files that the search for links has seen in folders of keys, by the real path of each folder.
+/// They spare the search for committable keys its own walk. Clones share their content.
+#[derive(Clone, Debug, Default)]
+pub struct KeyListings(Arc<Mutex<BTreeMap<PathBuf, Vec<PathBuf>>>>);
+
+impl KeyListings {
+    /// The files of a folder. Only the first call gets them, because the run may then change them.
+    pub(crate) fn take(&self, dir: &Dir) -> Option<Vec<PathBuf>> {
+        self.0.lock().ok()?.remove(dir.real_path())
+    }
+}
+
 impl Dir {
     /// Fails if a project's folder of keys is a link, or contains one, which could give a key to
     /// another holder. A folder outside of any project is the user's own.
-    pub fn check_keys_are_not_linked(&self) -> Result<()> {
+    pub fn check_keys_are_not_linked(&self, listings: &KeyListings) -> Result<()> {
         // This fails if the folder itself is reached through an untrusted link.
         self.writable_path(Dir::itself())?;
 
@@ -47,43 +61,50 @@ impl Dir {
             return Ok(());
         }
 
-        let first_link = self
-            .links_in(Dir::itself())
-            .into_iter()
-            .filter(|link| !self.is_secret_mount_link(link))
+        let entries = self.readable_leaves(Dir::itself());
+        let first_link = entries
+            .iter()
+            .filter(|(path, kind)| kind.is_symlink() && !self.is_secret_mount_link(path))
+            .map(|(path, _)| path)
             .min();
         let Some(link) = first_link else {
+            // In a work tree, git lists the files.
+            if self.work_tree().is_none()
+                && let Ok(mut listings) = listings.0.lock()
+            {
+                let files = entries.into_iter().map(|(path, _)| path).collect();
+                listings.insert(self.real_path().to_owned(), files);
+            }
             return Ok(());
         };
 
-        let path = self.display_path(&link);
+        let path = self.display_path(link);
         Err(broken_link_error(&path)
             .unwrap_or_else(|| RefusalReason::LinkAmongKeys.into_error_at(&path)))
     }
 
-    /// All links below a folder. Unreadable folders are skipped: the code that needs them reports
-    /// them.
-    fn links_in(&self, relative_path: &Path) -> Vec<PathBuf> {
+    /// All files and links below a folder. Unreadable folders are skipped: the code that needs them
+    /// reports them.
+    fn readable_leaves(&self, relative_path: &Path) -> Vec<(PathBuf, fs::FileType)> {
         let Ok(entries) = fs::read_dir(self.real_path().join(relative_path)) else {
             return Vec::new();
         };
 
-        let mut links = Vec::new();
-        let mut folders = Vec::new();
-        for entry in entries.flatten() {
-            match entry.file_type() {
-                Ok(kind) if kind.is_dir() => folders.push(relative_path.join(entry.file_name())),
-                Ok(kind) if kind.is_symlink() => links.push(relative_path.join(entry.file_name())),
-                _ => {}
-            }
-        }
-
-        links.par_extend(
+        let (folders, mut leaves): (Vec<_>, Vec<_>) = entries
+            .flatten()
+            .filter_map(|entry| {
+                Some((
+                    relative_path.join(entry.file_name()),
+                    entry.file_type().ok()?,
+                ))
+            })
+            .partition(|(_, kind)| kind.is_dir());
+        leaves.par_extend(
             folders
                 .par_iter()
-                .flat_map_iter(|folder| self.links_in(folder)),
+                .flat_map_iter(|(folder, _)| self.readable_leaves(folder)),
         );
-        links
+        leaves
     }
 
     /// Whether a link is one of those with which Kubernetes mounts a Secret: `NAME -> ..data/NAME`

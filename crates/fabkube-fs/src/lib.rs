@@ -42,7 +42,7 @@ pub use dir_lock::DirLock;
 pub use error::{Error, PathRefusal, RefusalReason};
 pub use git::GitError;
 pub use key_paths::{is_identity_dir, is_in_key_tree, is_key_file};
-pub use keys::KeyDir;
+pub use keys::{KeyDir, KeyListings};
 pub use links::path_to_enclosing_project;
 pub use named_path::UserPath;
 pub use redirected::RedirectedFile;

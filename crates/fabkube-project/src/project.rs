@@ -52,6 +52,8 @@ pub struct Project {
     pub is_in_ci: bool,
     /// The version that `.fabkube-version` must name; `None` to ignore that file.
     pub program_version: Option<ProgramVersion>,
+    /// What loading has seen in the folder of keys, for the next save.
+    pub key_listings: fabkube_fs::KeyListings,
 }
 
 /// The form of addresses in channels.

@@ -108,7 +108,11 @@ pub(super) fn with_locked_store<T>(
     let request = KeyRequest::new(network, &store, &project_lock);
     let result = change(&request, problems);
     if result.is_ok() {
-        fabkube_crypto::protect_existing_keys(&store, problems);
+        fabkube_crypto::protect_existing_keys(
+            &store,
+            &fabkube_fs::KeyListings::default(),
+            problems,
+        );
     } else {
         fabkube_crypto::warn_of_committable_keys(&store, problems);
     }

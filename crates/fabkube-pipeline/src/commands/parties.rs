@@ -163,7 +163,7 @@ pub fn import(
     fabkube_fs::named::check_writable(&project.lock_file())?;
     let configtx_entries = import.configtx_entries(&read_configtx_text(project, &inputs)?);
     let written_paths = import.save(&key_store, &block_store)?;
-    fabkube_crypto::gitignore_existing_keys(&key_store);
+    fabkube_crypto::gitignore_existing_keys(&key_store, &fabkube_fs::KeyListings::default());
     if lock != old_lock {
         lock.save(&project.lock_file())?;
     }

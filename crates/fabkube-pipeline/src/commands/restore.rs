@@ -2,7 +2,7 @@
 
 use fabkube_crypto::NetworkArchive;
 use fabkube_diagnostics::{Progress, Stop};
-use fabkube_fs::{Dir, FileMode};
+use fabkube_fs::{Dir, FileMode, KeyListings};
 use fabkube_project::Project;
 use fabkube_project::store::Store;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,9 @@ pub fn restore(
 ) -> Result<PathBuf, Stop> {
     let mut key_store = Store::open_for_private_keys(&project.crypto_dir())?.begin_staging();
     let mut block_store = Store::open(&project.blocks_dir())?.begin_staging();
-    key_store.dir().check_keys_are_not_linked()?;
+    key_store
+        .dir()
+        .check_keys_are_not_linked(&KeyListings::default())?;
     let store_guard = key_store.lock_exclusive(progress)?;
     let lock_file_path = project.lock_file();
     fabkube_fs::named::check_writable(&lock_file_path)?;

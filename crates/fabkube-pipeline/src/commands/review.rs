@@ -69,7 +69,9 @@ pub fn check_committable_files(project: &Project, problems: &mut Problems) -> Re
     let dir = project.open_dir()?;
     // The check of the keys covers these folders, which have thousands of certificates.
     let listed =
-        dir.committable_files_after_git_init(&dir, |file| !fabkube_fs::is_in_key_tree(file));
+        dir.committable_files_after_git_init(&dir, &fabkube_fs::KeyListings::default(), |file| {
+            !fabkube_fs::is_in_key_tree(file)
+        });
     let files = match listed {
         Ok(files) => files,
         // Without a repository, a folder that cannot be read does not concern git yet.

@@ -106,13 +106,13 @@ pub(crate) fn isolated_network(
 
     let key_dir = Dir::from_user_path(&project.crypto_dir())?;
     let resolved = if lock.orgs.is_empty() {
-        key_dir.check_keys_are_not_linked()?;
+        key_dir.check_keys_are_not_linked(&project.key_listings)?;
         resolve(project, &inputs, &mut lock, stage, problems)
     } else {
         // With a lock file, resolving opens no certificates, so it need not wait for the check.
         let (resolved, link_check) = rayon::join(
             || fabkube_resolve::resolve(&inputs, &lock, stage, problems),
-            || key_dir.check_keys_are_not_linked(),
+            || key_dir.check_keys_are_not_linked(&project.key_listings),
         );
         link_check?;
         resolved

@@ -25,9 +25,11 @@ pub fn commit_advice(
     let project_dir = project.open_dir()?;
     let key_store = Store::open_for_private_keys(&project.crypto_dir())?;
     let mut key_problems = Problems::new();
-    let committable_files = key_store
-        .dir()
-        .committable_files_after_git_init(&project_dir, |_| true);
+    let committable_files = key_store.dir().committable_files_after_git_init(
+        &project_dir,
+        &fabkube_fs::KeyListings::default(),
+        |_| true,
+    );
     fabkube_crypto::warn_of_keys_among(committable_files, &key_store, &mut key_problems);
     let git_ignores_keys = key_problems.is_empty();
     problems.append(key_problems);

@@ -15,7 +15,7 @@ use crate::{BuildMode, BuildOptions, KeyLifetime};
 use fabkube_channel::{KeptBlock, StoredChannels};
 use fabkube_crypto::{Consent, KeyRequirement, NetworkArchive};
 use fabkube_diagnostics::{Code, NoProgress, Place, Problem, Problems, Stop};
-use fabkube_fs::{Dir, DirLock, UserPath};
+use fabkube_fs::{Dir, DirLock, KeyListings, UserPath};
 use fabkube_network::Network;
 use fabkube_project::lock::{Lock, LockPolicy};
 use fabkube_project::store::Store;
@@ -38,6 +38,7 @@ pub struct Stores {
     pub additions: Additions,
     /// Whether the new keys outlive this run, or end with a CI job.
     pub key_lifetime: KeyLifetime,
+    key_listings: KeyListings,
     lock_file: UserPath,
     /// The bytes of the lock file when it was read; `None` if it did not exist.
     lock_bytes_at_open: Option<Vec<u8>>,
@@ -130,6 +131,7 @@ impl Stores {
             old_lock,
             additions: Additions::default(),
             key_lifetime: KeyLifetime::default(),
+            key_listings: project.key_listings.clone(),
             lock_file,
             lock_bytes_at_open,
             mode,
@@ -224,7 +226,7 @@ impl Stores {
 
         // Earlier warnings may be about keys that git will ignore now.
         problems.retain(|problem| problem.code != Code::KeysNotIgnored);
-        fabkube_crypto::protect_existing_keys(&self.keys, problems);
+        fabkube_crypto::protect_existing_keys(&self.keys, &self.key_listings, problems);
         problems.stop_on_errors()
     }
 
@@ -291,7 +293,7 @@ impl Stores {
 
         if replaced_network.is_some() {
             // Keys with unusual names have new paths.
-            fabkube_crypto::gitignore_existing_keys(&self.keys);
+            fabkube_crypto::gitignore_existing_keys(&self.keys, &KeyListings::default());
         }
         if !self.additions.keys.is_empty() {
             // Check the keys again now that they are on disk, where git can see them.

@@ -5,7 +5,7 @@ use crate::store::layout;
 use crate::x509::key::PrivateKey;
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Place, Problem, Problems};
-use fabkube_fs::key_detection;
+use fabkube_fs::{KeyListings, key_detection};
 use fabkube_project::store::Store;
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
@@ -13,11 +13,11 @@ use std::path::{Path, PathBuf};
 /// Makes git ignore the keys that are already on disk, such as those of cryptogen or of a company's
 /// CA. Writes at once, even if the store stages its changes. A failure is left to
 /// [`warn_of_committable_keys`].
-pub fn gitignore_existing_keys(store: &Store) {
+pub fn gitignore_existing_keys(store: &Store, listings: &KeyListings) {
     layout::gitignore_keys_now(store);
 
     let dir = store.dir();
-    let unusual_keys = dir.committable_files_after_git_init(dir, |file| {
+    let unusual_keys = dir.committable_files_after_git_init(dir, listings, |file| {
         layout::has_unusual_key_name(file) && contains_private_key(store, file)
     });
     for key_path in unusual_keys.unwrap_or_default() {
@@ -26,7 +26,7 @@ pub fn gitignore_existing_keys(store: &Store) {
 }
 
 /// Makes git ignore the keys on disk, and warns of those that it would still commit.
-pub fn protect_existing_keys(store: &Store, problems: &mut Problems) {
+pub fn protect_existing_keys(store: &Store, listings: &KeyListings, problems: &mut Problems) {
     // A repository usually ignores all keys already, and then one search is enough.
     if store.dir().work_tree().is_some() {
         layout::gitignore_keys_now(store);
@@ -36,7 +36,7 @@ pub fn protect_existing_keys(store: &Store, problems: &mut Problems) {
             return;
         }
     }
-    gitignore_existing_keys(store);
+    gitignore_existing_keys(store, listings);
     warn_of_committable_keys(store, problems);
 }
 
