@@ -1,11 +1,7 @@
 //! The program `fabkube`. It sets the allocator and the panic hook, and calls `fabkube::cli::main`.
 
+use fabkube_allocator as _;
 use std::process::ExitCode;
-
-/// The mimalloc allocator. Runs take a tenth less time than with the allocator of glibc, which
-/// grows its memory by a page at a time.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     // A panic in any thread ends the program, with the exit code for failures. Rust's own is 101.

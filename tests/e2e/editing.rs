@@ -46,13 +46,15 @@ pub fn long_edits_after_a_render() {
     create_class(&network);
     network.sh("fabkube render");
 
-    // In another namespace, the peers are new ones, which must keep the database (FK1160).
-    edit_volumes(&mut network.files);
+    // The certificates have these names, so a draft cannot follow.
+    network.files.values["namespaces"]["name"] = "e2e-moved".into();
+    network.files.domain = "example.org";
     network.write();
-    network.sh("fabkube render");
+    assert!(network.exits(1, "fabkube render").contains("--new-network"));
+    network.sh(NEW_NETWORK);
 
     let files = &mut network.files;
-    files.values["namespaces"]["name"] = "e2e-moved".into();
+    edit_volumes(files);
     files.values["addressing"] = "domain".into();
     files.batch_size = 7;
     files.capability = "V2_5";

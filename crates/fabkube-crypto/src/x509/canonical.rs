@@ -60,7 +60,7 @@ pub(crate) fn is_canonical_element(element: &[u8], context_tags: &[u8]) -> bool 
     let (Some(&tag), Some(content)) = (element.first(), der::content(element)) else {
         return false;
     };
-    let shortest_length = der::header(tag, content.len()).len() + content.len();
+    let shortest_length = der::header_length(content.len()) + content.len();
     if element.len() != shortest_length {
         return false;
     }

@@ -62,15 +62,21 @@ pub(crate) fn tagged(tag: u8, content: &[u8]) -> Vec<u8> {
     [header(tag, content.len()).as_slice(), content].concat()
 }
 
+/// The bytes in the header of an element with this much content, in the shortest form.
+pub(crate) fn header_length(content_length: usize) -> usize {
+    match content_length {
+        0..0x80 => 2,
+        long => 2 + (long.ilog2() / 8 + 1) as usize,
+    }
+}
+
 /// Encodes the header of an element: its tag, and its length in the shortest form.
-pub(crate) fn header(tag: u8, length: usize) -> Vec<u8> {
-    let length_bytes = length.to_be_bytes();
-    let leading_zeros = length_bytes.iter().take_while(|byte| **byte == 0).count();
-    match &length_bytes[leading_zeros..] {
-        [] => vec![tag, 0],
-        [short] if *short < 0x80 => vec![tag, *short],
+fn header(tag: u8, length: usize) -> Vec<u8> {
+    let bytes = length.to_be_bytes();
+    match header_length(length) - 2 {
+        0 => vec![tag, bytes[bytes.len() - 1]],
         #[expect(clippy::cast_possible_truncation, reason = "it has at most 8 bytes")]
-        long => [&[tag, 0x80 | long.len() as u8], long].concat(),
+        count => [&[tag, 0x80 | count as u8], &bytes[bytes.len() - count..]].concat(),
     }
 }
 

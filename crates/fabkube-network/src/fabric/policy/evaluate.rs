@@ -16,20 +16,20 @@ impl<P> Rule<P> {
         signers: &[S],
         fits: impl Fn(&S, &P) -> bool,
     ) -> Option<Vec<&P>> {
-        self.evaluate(&mut Vec::new(), &|principal, used_signers| {
+        let mut missing = Vec::new();
+        let holds = self.evaluate(&mut Vec::new(), &mut missing, &|principal, used_signers| {
             (0..signers.len())
                 .find(|index| fits(&signers[*index], principal) && !used_signers.contains(index))
-        })
-        .err()
+        });
+        (!holds).then_some(missing)
     }
 
     /// Whether the rule can be satisfied by only the principals that `signs` accepts, given enough
     /// signers for each.
     pub fn is_satisfiable_by(&self, signs: impl Fn(&P) -> bool) -> bool {
-        self.evaluate(&mut Vec::new(), &|principal, _| {
+        self.evaluate(&mut Vec::new(), &mut Vec::new(), &|principal, _| {
             signs(principal).then_some(0)
         })
-        .is_ok()
     }
 
     /// Whether a second signer of the same kind can help to satisfy the rule. `matches_signer`
@@ -47,46 +47,45 @@ impl<P> Rule<P> {
         }
     }
 
-    /// Fails with the principals whose signatures are missing. Each signature counts
-    /// once, for the first principal that it fits, even if the gate of that principal already
-    /// holds. `find_signer` returns the first signer who fits and is not in `used_signers`.
-    fn evaluate(
-        &self,
+    /// Whether the rule holds. If not, adds the principals whose signatures are `missing`. Each
+    /// signature counts once, for the first principal that it fits, even if the gate of that
+    /// principal already holds. `find_signer` returns the first signer who fits and is not in
+    /// `used_signers`.
+    fn evaluate<'r>(
+        &'r self,
         used_signers: &mut Vec<usize>,
+        missing: &mut Vec<&'r P>,
         find_signer: &impl Fn(&P, &[usize]) -> Option<usize>,
-    ) -> Result<(), Vec<&P>> {
+    ) -> bool {
         let (threshold, rules) = match self {
             Rule::SignedBy(principal) => {
                 let Some(signer) = find_signer(principal, used_signers) else {
-                    return Err(vec![principal]);
+                    missing.push(principal);
+                    return false;
                 };
                 used_signers.push(signer);
-                return Ok(());
+                return true;
             }
             Rule::OutOf { n, rules } | Rule::Policies { n, rules } => (*n as usize, rules),
         };
         let rules_share_signers = matches!(self, Rule::Policies { .. });
 
         let mut satisfied_count = 0;
-        let mut missing_principals = Vec::new();
+        let missing_count_before = missing.len();
         for rule in rules {
             let used_count_before = used_signers.len();
-            let outcome = rule.evaluate(used_signers, find_signer);
-            let releases_signers = outcome.is_err() || rules_share_signers;
-            if releases_signers {
+            let holds = rule.evaluate(used_signers, missing, find_signer);
+            if !holds || rules_share_signers {
                 used_signers.truncate(used_count_before);
             }
-            match outcome {
-                Ok(()) => satisfied_count += 1,
-                Err(principals) => missing_principals.extend(principals),
-            }
+            satisfied_count += usize::from(holds);
         }
 
-        if satisfied_count >= threshold {
-            Ok(())
-        } else {
-            Err(missing_principals)
+        let holds = satisfied_count >= threshold;
+        if holds {
+            missing.truncate(missing_count_before);
         }
+        holds
     }
 }
 
