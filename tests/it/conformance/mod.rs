@@ -329,6 +329,8 @@ fn fabric_runs_with_certificates_newer_than_the_block() {
             "tlsca.example.com",
             "ca.org1.example.com",
             "tlsca.org1.example.com",
+            "ca.org2.example.com",
+            "tlsca.org2.example.com",
         ];
         let cas = cas.join(" --ca ");
         project.ok(&format!("crypto renew --expiring 20y --ca {cas}"));
