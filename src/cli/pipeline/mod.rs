@@ -59,19 +59,22 @@ impl Args {
         );
 
         let project = project_args.project();
-        let (old_settings, mut settings, projects, owners) = project_args.run_and_report(|_| {
-            let old_settings = Settings::read(&project)?;
-            let (settings, projects) = self.settings(project_args, old_settings.as_ref())?;
-            PipelineFiles::new(&settings, repository_of(&project)?)?;
-            keys::key_file("", "")?;
-            let owners = parse_recipients(project_args, "--to", &self.to)?;
-            self.check_owners_are_known(&projects)?;
-            Ok((old_settings, settings, projects, owners))
-        })?;
+        let (old_settings, mut settings, mut projects, owners) =
+            project_args.run_and_report(|_| {
+                let old_settings = Settings::read(&project)?;
+                let (settings, projects) = self.settings(project_args, old_settings.as_ref())?;
+                PipelineFiles::new(&settings, repository_of(&project)?)?;
+                keys::key_file("", "")?;
+                let owners = parse_recipients(project_args, "--to", &self.to)?;
+                self.check_owners_are_known(&projects)?;
+                Ok((old_settings, settings, projects, owners))
+            })?;
 
         generate::Args::default().generate(project_args, generate::Extent::Stores)?;
         let (keys, written_paths) = project_args.run_and_report(|problems| {
-            for project in &projects {
+            for project in &mut projects {
+                // `generate` has compared them, and the next steps would each read all again.
+                project.is_known_to_be_isolated = true;
                 if needs_renewals(project)? {
                     settings.renewed.push(environment_of(project));
                 }

@@ -93,7 +93,12 @@ pub(super) fn needs_renewals(project: &Project) -> Result<bool, Stop> {
 }
 
 /// Warns if the project's pipeline deploys this network, but would let its certificates expire.
+/// The command must have loaded the network before.
 pub(crate) fn check_renewal(project: &Project, problems: &mut Problems) -> Result<(), Stop> {
+    let project = &Project {
+        is_known_to_be_isolated: true,
+        ..project.clone()
+    };
     let name = environment_of(project);
     if let Some(settings) = Settings::read(project)?
         && settings.environments.contains(&name)
