@@ -321,6 +321,8 @@ impl Build {
         secrets: SecretsMode,
         problems: &mut Problems,
     ) -> Result<(Generated, Vec<Manifest>), Stop> {
+        // The manifests can reuse this memory.
+        drop(self.content);
         let network = &self.generated.network;
 
         self.objects

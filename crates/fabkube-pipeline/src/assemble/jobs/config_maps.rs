@@ -117,15 +117,21 @@ impl ConfigMaps {
 pub(super) fn checksum(files: &Files) -> String {
     let lines = files
         .iter()
-        .map(|(name, content)| digest_line(&hex::encode(Sha256::digest(content)), name));
+        .map(|(name, content)| content_digest_line(name, content));
     digest_of_lines(lines.collect())
+}
+
+/// What `sha256sum` prints for one file.
+pub(super) fn content_digest_line(file_name: &str, content: &[u8]) -> String {
+    digest_line(&hex::encode(Sha256::digest(content)), file_name)
 }
 
 fn digest_line(digest: &str, file_name: &str) -> String {
     format!("{digest}  {file_name}\n")
 }
 
-fn digest_of_lines(mut lines: Vec<String>) -> String {
+/// The [`checksum`] of the files with these lines of `sha256sum`.
+pub(super) fn digest_of_lines(mut lines: Vec<String>) -> String {
     lines.sort();
     hex::encode(Sha256::digest(lines.concat()))
 }

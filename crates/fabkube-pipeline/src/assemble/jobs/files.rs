@@ -1,7 +1,9 @@
 //! The scripts of the Jobs, and the files that they read. None of them is secret.
 
 use super::channels::PreparedChannel;
-use super::config_maps::{ConfigMaps, Files, PackedFile, checksum, pack};
+use super::config_maps::{
+    ConfigMaps, Files, PackedFile, checksum, content_digest_line, digest_of_lines, pack,
+};
 use super::endorsers::external_root_file;
 use super::{JobRenderer, chaincodes, document};
 use crate::Generated;
@@ -14,7 +16,7 @@ use fabkube_network::agent::Agent;
 use fabkube_network::{Network, Org, OrgKind, OrgRoot, names};
 use fabkube_render::{Object, Scripts, Templates};
 use rayon::prelude::*;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// The files of all Jobs of a network.
@@ -191,19 +193,20 @@ fn certificate_mounts_and_checksum(
         .flat_map(|(_, secrets)| secrets);
 
     let mut paths_by_secret = BTreeMap::<String, BTreeMap<_, _>>::new();
-    let mut content_by_path = Files::new();
+    let mut digest_lines = BTreeSet::new();
     for secret in secrets {
         let name = &secret.manifest.name;
         for (key, content) in secret.public_files() {
             // The checksum skips hidden files.
             let prefix = if content.is_some() { "" } else { "." };
             let path = format!("{prefix}{name}.{key}");
-            content_by_path.extend(content.map(|content| (path.clone(), content)));
+            digest_lines.extend(content.map(|content| content_digest_line(&path, &content)));
             let paths = paths_by_secret.entry(name.clone()).or_default();
             paths.insert(key.to_owned(), path);
         }
     }
-    (paths_by_secret, checksum(&content_by_path))
+    let checksum = digest_of_lines(digest_lines.into_iter().collect());
+    (paths_by_secret, checksum)
 }
 
 /// The scripts in `job/`, except the one in the Job itself, which checks the others.
