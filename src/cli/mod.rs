@@ -357,6 +357,7 @@ fn exit_with_help_or_error(error: clap::Error) -> ! {
     let command = Cli::command();
     let names_command = std::env::args_os()
         .skip(1)
+        .take_while(|word| word != "-h" && word != "--help")
         .any(|word| command.find_subcommand(word).is_some());
     let is_help = matches!(
         error.kind(),

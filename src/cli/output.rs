@@ -62,7 +62,7 @@ pub(super) fn check_files_are_new(
 /// Parses a file after `-o`. Other commands take a format there, so the name of one is a mistake.
 pub(super) fn file_parser() -> impl TypedValueParser<Value = PathBuf> {
     PathBufValueParser::new().try_map(|path| {
-        let formats = ["json", "markdown", "table", "text", "wide", "yaml", "yml"];
+        let formats = ["github", "json", "markdown", "table", "text", "tree", "wide", "yaml", "yml"];
         match formats.iter().find(|format| path.as_os_str().eq_ignore_ascii_case(format)) {
             Some(format) => Err(format!("this command takes a file here, and no format; for a file of that name, write `./{format}`")),
             None => Ok(path),
