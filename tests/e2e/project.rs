@@ -70,9 +70,7 @@ kubectl() {
 /// What a reader puts in place of the pages' examples, and answers to questions.
 const REPLACEMENTS: &[(&str, &str)] = &[
     ("NAMESPACE", "$NS"),
-    ("-n fabric ", "-n $NS "),
     ("sample-operator", "$NS-operator"),
-    ("namespace fabric ", "namespace $NS "),
     ("5d41402abc4b", "$TRANSACTION"),
     ("fabkube bench", "fabkube bench --yes"),
     ("fabkube apply", "fabkube apply --yes $CONSENT"),
