@@ -15,7 +15,7 @@ use fabkube_crypto::{Credentials, Wallet};
 use fabric_client::Error;
 use fabric_client::endpoint::{ClientTls, Endpoint};
 use fabric_client::peer::PeerClient;
-use fabric_proto::signer::Signer;
+use fabric_proto::signer::{Signer, TlsIdentity};
 use indoc::{formatdoc, indoc};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -256,10 +256,20 @@ impl Nodes for Network {
         let dialer = Arc::new(SocketAddr::from(
             pod.port(&IntOrString::String(port.into())),
         ));
-        let tls = |identity| Some(ClientTls::new(&self.roots(), identity).unwrap());
+        let tls =
+            |identity: Option<TlsIdentity>| Some(ClientTls::new(&self.roots(), identity).unwrap());
         let tls = match (self.security, port) {
             (Security::Plain, "grpc" | "operations") | (Security::Tls, "operations") => None,
             (Security::Tls, "grpc") => tls(None),
+            // This port trusts no user's certificate.
+            (Security::Mutual, "operations") => {
+                let secret = format!("{}-prometheus", pod.label("org"));
+                let secret = self.cluster.manifests.secret(&secret);
+                tls(Some(TlsIdentity {
+                    certificate: &secret["tls.crt"],
+                    key: &secret["tls.key"],
+                }))
+            }
             _ => tls(self.user(user).tls()),
         };
         let host = super::cluster::host(self.cluster.manifests.service(&pod.name));

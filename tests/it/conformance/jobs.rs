@@ -114,7 +114,7 @@ impl<'a> Jobs<'a> {
         let running = self.start(steps);
         let count = running.jobs.len();
         let said = running.end_with(3);
-        let line = format!("{reason}: run `fabkube apply`\n");
+        let line = format!("{reason}: run `fabkube apply`");
         assert_count!(said, &line, count);
     }
 

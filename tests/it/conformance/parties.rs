@@ -5,7 +5,7 @@ use super::cluster::{Cluster, Peers, World};
 use super::jobs::{CHAINCODES, CHANNELS, Jobs, ORDERERS, PEERS};
 use super::manifests::Manifests;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
-use super::programs::{ccaas_builder, passed, programs_from};
+use super::programs::{ccaas_builder, passed, programs_from, version};
 use super::{lifecycle, net};
 use crate::import::parties::by_common_names;
 use crate::support::{Project, indented, root, unlines};
@@ -230,6 +230,10 @@ fn join(case: &str, first: &Company, second: &Company) {
     let mill = &second.project;
     let bin = programs_from(2, 5);
     let begun = std::time::Instant::now();
+    // The Jobs for Fabric 2.5 ask for instantiated chaincodes, which Fabric 3 does not know.
+    let fabric = format!("fabric: {{version: {}}}\n", version(&bin));
+    harbor.append("values.yaml", &fabric);
+    mill.append("values.yaml", &fabric);
     // Harbor starts as the only member.
     harbor.replace("network.yaml", ", 'MillMSP.peer'", "");
     let of_harbor = start(harbor, first.dns, (&bin, &first.world), case);
