@@ -7,10 +7,11 @@ use super::manifests::Manifests;
 use super::net::{self, Tls};
 use super::network::leader_metrics;
 use super::pod::Pod;
-use super::programs::{programs_from, say};
+use super::programs::{programs, programs_from, say, version};
 use super::up;
 use crate::support::objects::IntOrString;
 use crate::support::{Project, has_extension};
+use fabkube_network::FabricVersion;
 use indoc::indoc;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -95,8 +96,12 @@ pub fn told(cluster: &Cluster, case: &str) {
             .unwrap_or_else(|e| panic!("{}: {e}", pod.name));
     }
     let by_bft = leader_metrics(cluster).0.contains("BFT");
-    let is_others = |name: &str| {
-        name.starts_with("consensus_") && name.starts_with("consensus_etcdraft_") == by_bft
+    let version: FabricVersion = version(&programs()).parse().unwrap();
+    let is_others = |name: &str| match name {
+        // These two only silence alerts, as limits.md says.
+        "consensus_etcdraft_active_nodes" if !version.is_at_least(2, 0) => true,
+        "participation_consensus_relation" => !version.is_at_least(2, 3),
+        _ => name.starts_with("consensus_") && name.starts_with("consensus_etcdraft_") == by_bft,
     };
     let is_told = |pages: &str, name: &str| {
         let name = name.strip_suffix("_bucket").unwrap_or(name);
