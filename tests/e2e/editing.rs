@@ -2,7 +2,7 @@
 
 use crate::files::Files;
 use crate::network::Network;
-use crate::process::{eventually, within};
+use crate::process::eventually;
 use serde_json::json;
 
 const CLASS: &str = "e2e-editing";
@@ -131,8 +131,7 @@ fn restart_nodes(network: &Network) {
 fn refused_stateful_sets(network: &mut Network) {
     edit_volumes(&mut network.files);
     network.start_pipe().unwrap_err();
-    let job = within(120, || network.jobs_result().ok_or("the Job runs".into()));
-    assert!(job.unwrap_err().contains("FK0921"));
+    network.job_fails(120, "FK0921");
     for command in ["fabkube status", "fabkube plan"] {
         assert!(network.try_sh(command).unwrap_err().contains("FK0921"));
     }

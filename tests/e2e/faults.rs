@@ -104,7 +104,7 @@ fn two_pipes_and_changes_by_hand(network: &mut Network) {
     network.files.chaincode["version"] = "1.1".into();
     network.files.batch_size = 8;
     network.red();
-    network.apply("").unwrap_err();
+    network.exits(1, "fabkube apply --yes");
     network.apply("--allow-destructive").unwrap();
     network.transact("car");
 }

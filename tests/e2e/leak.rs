@@ -3,7 +3,6 @@
 use crate::files::Files;
 use crate::network::Network;
 use crate::nodes::store_files;
-use crate::process::within;
 
 const USERS: &str = "crypto-config/peerOrganizations/org1.example.com/users";
 
@@ -43,7 +42,7 @@ fn replace_cas(network: &Network) {
 fn old_pipeline(network: &Network) {
     let pods = network.project.pods();
     network.sh("fabkube -C .old render | kubectl apply -f -");
-    within(240, || network.jobs_result().ok_or("a Job runs".into())).unwrap_err();
+    network.job_fails(240, "older than the network");
     network.exits(1, "fabkube -C .old apply --yes");
     assert_eq!(network.project.pods(), pods);
 

@@ -2,7 +2,7 @@
 
 use crate::files::Files;
 use crate::images::FAST_TOOLS;
-use crate::process::{eventually, within};
+use crate::process::{assert_refused, eventually, within};
 use crate::project::Project;
 use crate::watch::Watch;
 use serde_json::Value;
@@ -184,6 +184,13 @@ impl Network {
                 .collect());
         }
         Some(result)
+    }
+
+    /// A Job of the last manifests must fail within some seconds, for this reason.
+    #[track_caller]
+    pub fn job_fails(&self, seconds: u64, reason: &str) {
+        let result = within(seconds, || self.jobs_result().ok_or("a Job runs".into()));
+        assert_refused(result, reason);
     }
 
     /// Deploys the files in the network's way. Fails with what the Job or `apply` says.

@@ -3,7 +3,7 @@
 
 use crate::network::Network;
 use crate::nodes::store_files;
-use crate::process::within;
+use crate::process::assert_refused;
 use serde_json::json;
 
 const STATUS: &str = "fabkube status --wait --timeout 25s";
@@ -98,14 +98,14 @@ pub fn long_advice_loses_no_data() {
     network.files.values["orderer"]["storage"] = json!({"className": "other"});
     network.write();
     network.obey("fabkube apply --yes").unwrap_err();
-    network.start_pipe().unwrap_err();
-    within(120, || network.jobs_result().ok_or("the Job runs".into())).unwrap_err();
+    assert_refused(network.start_pipe(), "updates to statefulset spec");
+    network.job_fails(120, "FK0921");
     network.obey(STATUS).unwrap_err();
 
     network.files = good;
     network.write();
     network.sh("mkdir .own; cp -a * .own; fabkube render --new-network");
-    network.pipe().unwrap_err();
+    assert_refused(network.pipe(), "FK0920");
     network.obey(STATUS).unwrap_err();
     network.sh("rm -r *; mv .own/* .");
     network.obey(STATUS).unwrap_err();

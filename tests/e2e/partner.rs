@@ -2,7 +2,7 @@
 
 use crate::files::Files;
 use crate::network::Network;
-use crate::process::within;
+use crate::process::{assert_refused, within};
 use serde_json::json;
 
 fn company(name: &str, number: u32) -> Network {
@@ -79,7 +79,7 @@ fn sign_an_update(host: &mut Network, guest: &mut Network) {
 fn upgrade_one_channel_at_a_time(host: &mut Network, guest: &mut Network) {
     let upgrade = json!({"name": "ports", "version": "2.0", "image": "assets:2.0", "sequence": 2});
     host.files.chaincode["channels"][1] = upgrade.clone();
-    host.pipe().unwrap_err();
+    assert_refused(host.pipe(), "it waits for");
     host.exits(3, "fabkube apply --yes");
     guest.files.chaincode["channels"][1] = upgrade;
     guest.write();
@@ -106,7 +106,7 @@ fn upgrade_one_channel_at_a_time(host: &mut Network, guest: &mut Network) {
         company.files.chaincode["version"] = "2.0".into();
     }
     let old_server = "deployment/org1-cc-assets-1-0";
-    host.pipe().unwrap_err();
+    assert_refused(host.pipe(), "it waits for");
     host.exits(3, "fabkube apply --yes");
     host.sh(&format!("kubectl -n $NS get {old_server}"));
     guest.apply("").unwrap();

@@ -35,7 +35,6 @@ fn first() -> Vec<Trial> {
         trial(scenarios::long_namespace_per_org),
         trial(faults::long_two_pipes_changes_by_hand_and_surprises),
         trial(scenarios::long_bft),
-        trial(partner::joins_signs_and_approves),
         trial(operations::apply_new_keys_and_restore),
         trial(released::upgrade_and_restore),
         trial(everyday::long_patch_set_and_revert),
@@ -49,7 +48,6 @@ fn second() -> Vec<Trial> {
         trial(aging::long_peers_join_at_any_age),
         trial(guides::first_network_changes_and_ci),
         trial(pages::upgrade::long_from_solo_to_bft),
-        trial(refused::long_edits_with_services),
         trial(chaos::long_operator_and_scheduled_backup),
         trial(holders::long_histories_with_both_databases),
         trial(refused::long_apply_finishes_reverted_renames),
@@ -57,7 +55,6 @@ fn second() -> Vec<Trial> {
         trial(leftovers::long_upgrades_and_a_rollback),
         trial(members::long_added_to_a_running_channel),
         trial(faults::long_channels_get_different_edits),
-        trial(gitlab::pipeline_promotes_an_image),
         trial(pages::operator::operator),
         trial(seeds::gateway::long_balances_and_survives_a_rollout),
         trial(own_objects::long_removed_or_named),
@@ -87,8 +84,9 @@ fn third() -> Vec<Trial> {
 
 fn fourth() -> Vec<Trial> {
     vec![
-        trial(pages::keys::long_keys),
         trial(pages::backup_format::long_five_backups_in_a_folder),
+        trial(refused::long_edits_with_services),
+        trial(pages::keys::long_keys),
         trial(seeds::companies::long_share_a_channel_and_replace_keys),
         trial(pages::leak::long_leak),
         trial(pages::migrate::long_replace_the_nodes),
@@ -98,6 +96,8 @@ fn fourth() -> Vec<Trial> {
         trial(consortium::long_found_admit_and_expel),
         trial(pages::follower::long_bft_with_operator_and_backup),
         trial(pages::exposure::long_security_exposure_and_production),
+        trial(partner::joins_signs_and_approves),
+        trial(gitlab::pipeline_promotes_an_image),
         trial(mutual::long_companies_follow_each_other),
         trial(pages::gitops::long_gitops_and_environments),
         trial(refused::long_reverted_organization_in_its_own_namespace),

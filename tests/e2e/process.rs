@@ -1,6 +1,7 @@
 //! Runs programs, and repeats them until they succeed.
 
 use crate::page::assert_no_breakdown;
+use std::fmt::Debug;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -35,6 +36,13 @@ pub fn run(command: &mut Command) -> Result<String, String> {
         return Ok(stdout);
     }
     Err(format!("{}\n{stdout}{stderr}", output.status))
+}
+
+/// The command must have failed for this reason, and not for any other.
+#[track_caller]
+pub fn assert_refused<T: Debug>(result: Result<T, String>, reason: &str) {
+    let output = result.expect_err(reason);
+    assert!(output.contains(reason), "expected `{reason}`: {output}");
 }
 
 /// Does `work`, and logs its script if that takes long, which shows where a test spends its time.

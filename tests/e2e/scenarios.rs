@@ -4,7 +4,7 @@ use crate::files::Files;
 use crate::leftovers::{count_objects, has_no_leftovers};
 use crate::network::Way::{Apply, Image, Scripts};
 use crate::network::{Network, Way};
-use crate::process::within;
+use crate::process::{assert_refused, within};
 use serde_json::{Value, json};
 use std::any::type_name_of_val;
 use std::time::Duration;
@@ -258,7 +258,7 @@ fn wrong_setting(network: &mut Network, role: &str, config: Value) {
         std::thread::sleep(Duration::from_secs(30));
         assert_eq!(network.jobs_result(), None);
     } else {
-        network.deploy().unwrap_err();
+        assert_refused(network.deploy(), &format!("-{role}"));
     }
     assert_eq!(restarted(network, &before), 1);
 
@@ -294,7 +294,7 @@ fn missing_rights(network: &mut Network) {
     network.files.timeout = "160ms".into();
     network.start_pipe().unwrap();
     network.sh("kubectl -n $NS delete rolebinding $NS-job");
-    within(100, || network.jobs_result().ok_or("the Job runs".into())).unwrap_err();
+    network.job_fails(100, "forbidden");
     network.sh("kubectl -n $NS delete job -l fabkube/job");
     network.green();
 }
@@ -303,7 +303,7 @@ fn missing_rights(network: &mut Network) {
 fn restored_claims(network: &mut Network) {
     network.sh("kubectl -n $NS annotate pvc --all fabkube/ledgers-; mkdir .own; cp -a * .own");
     network.sh("fabkube render --new-network");
-    network.deploy().unwrap_err();
+    assert_refused(network.deploy(), "FK0920");
     network.sh("rm -r *; mv .own/* .; rmdir .own");
     network.green();
     let claims =

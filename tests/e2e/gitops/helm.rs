@@ -3,6 +3,7 @@
 use crate::files::Files;
 use crate::network::Network;
 use crate::pages::outline::gitops;
+use crate::process::assert_refused;
 use crate::{leftovers, needs};
 
 pub fn long_typo_and_rollback() {
@@ -41,7 +42,7 @@ fn typo(network: &mut Network) {
     let before = network.sh(objects);
     let values = network.files.values.clone();
     network.files.values["orderer"]["resourcs"] = "small".into();
-    upgrade(network).unwrap_err();
+    assert_refused(upgrade(network), "resourcs");
     network
         .try_sh("helm upgrade -n $NS fabric chart")
         .expect_err("Helm accepts the empty chart");

@@ -7,7 +7,7 @@ use crate::needs;
 use crate::page::Step;
 use crate::process::within;
 use serde_json::json;
-use std::net::{TcpListener, TcpStream, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, TcpListener, TcpStream, UdpSocket};
 use std::process::{Child, Command};
 use std::time::Instant;
 
@@ -15,7 +15,8 @@ pub fn long_backup() {
     needs::program("rclone");
     let mut project = Project::smallest("backup");
     let [settings, commit, deploy, back_up] = backup::BACK_UP.steps();
-    let _server = prepare_bucket_and_repository(&mut project, &settings);
+    prepare_repository(&mut project, &settings);
+    let _server = S3Server::start(&mut project);
     project.procedure([&commit, &deploy, &back_up]);
     project.going_back(|project| {
         project.sh(LOSE_THE_NAMESPACE);
@@ -39,7 +40,8 @@ pub fn long_an_empty_network_keeps_the_real_backup() {
     let mut project = Project::init("disaster", "--orderers 1 --peers 1");
     // Unlike in the other tests, the peer waits for private data as long as Fabric's default says.
     project.edit("values.yaml", |values| values["peer"]["config"] = json!({}));
-    let _server = prepare_bucket_and_repository(&mut project, &settings);
+    prepare_repository(&mut project, &settings);
+    let _server = S3Server::start_for_cron_job(&mut project);
     project.set("backup: {keep: 1}");
     project.sh("fabkube render >/dev/null");
     project.follow([&commit, &deploy]);
@@ -75,8 +77,8 @@ const LOSE_THE_NAMESPACE: &str =
 /// Leaves an empty folder. The personal key and the variables come from a password manager.
 const LOSE_THE_LAPTOP: &str = "cd ..; rm -rf ${NS:?}; mkdir $NS; cd $NS";
 
-/// Sets up what the page expects its reader to have, and follows its `settings` with that bucket.
-fn prepare_bucket_and_repository(project: &mut Project, settings: &Step) -> S3Server {
+/// Sets up what the page expects its reader to have, and follows its `settings`.
+fn prepare_repository(project: &mut Project, settings: &Step) {
     project.sh(
         "FABKUBE_S3_ACCESS_KEY_ID=ada FABKUBE_S3_SECRET_ACCESS_KEY=lovelace REPOSITORY=$PWD.git
         ssh-keygen -q -t ed25519 -N '' -f ~/me.key; ME=$(cat ~/me.key.pub)
@@ -88,7 +90,6 @@ fn prepare_bucket_and_repository(project: &mut Project, settings: &Step) -> S3Se
     project.follow([settings]);
     // The page's own schedule could start a backup in the middle of a nightly test.
     project.set("backup: {schedule: '@yearly'}");
-    S3Server::start(project)
 }
 
 /// Runs the CronJob once, as a Job of this name, which must succeed.
@@ -184,16 +185,32 @@ pub struct S3Server(Child);
 impl S3Server {
     /// Also makes it the project's store, with the credentials in the Secret of [`S3_SECRET`].
     pub fn start(project: &mut Project) -> Self {
+        Self::start_at(project, Ipv4Addr::LOCALHOST.into())
+    }
+
+    /// Stays on loopback if the cluster runs on this machine, whose network the CronJob then uses.
+    /// The pods of kind reach this machine at the address from which it reaches theirs.
+    fn start_for_cron_job(project: &mut Project) -> Self {
+        let machine: IpAddr = project.machine().parse().unwrap();
+        // Connecting a UDP socket selects that address, and sends nothing.
+        let probe = UdpSocket::bind("0.0.0.0:0").unwrap();
+        probe.connect((machine, 9)).unwrap();
+        let own_ip = probe.local_addr().unwrap().ip();
+        if own_ip != machine {
+            return Self::start_at(project, own_ip);
+        }
+
+        let pod = json!({"spec": {"hostNetwork": true, "dnsPolicy": "ClusterFirstWithHostNet"}});
+        let patch = json!({"spec": {"jobTemplate": {"spec": {"template": pod}}}});
+        let patches = json!([{"target": {"kind": "CronJob"}, "patch": patch.to_string()}]);
+        project.set(&json!({ "patches": patches }).to_string());
+        Self::start(project)
+    }
+
+    fn start_at(project: &mut Project, ip: IpAddr) -> Self {
         let folder = project.dir().with_file_name("bucket");
         std::fs::create_dir_all(folder.join("backups")).unwrap();
-        // Pods reach this machine at the address from which it reaches theirs. Connecting a UDP
-        // socket selects that address, and sends nothing.
-        let probe = UdpSocket::bind("0.0.0.0:0").unwrap();
-        probe.connect((project.machine(), 9)).unwrap();
-        let address = TcpListener::bind((probe.local_addr().unwrap().ip(), 0))
-            .unwrap()
-            .local_addr()
-            .unwrap();
+        let address = TcpListener::bind((ip, 0)).unwrap().local_addr().unwrap();
         let process = Command::new("rclone")
             .args([
                 "serve",

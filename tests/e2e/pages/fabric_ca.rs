@@ -5,7 +5,7 @@ use super::outline::fabric_ca;
 use super::procedures::script;
 use crate::needs;
 use crate::page::Step;
-use crate::process::{lock_ports, within};
+use crate::process::{assert_refused, lock_ports, within};
 use std::net::TcpStream;
 
 const USER1: &str = "crypto-config/peerOrganizations/org1.example.com/users/User1@org1.example.com";
@@ -33,7 +33,7 @@ pub fn long_a_revoked_user_stays_out() {
     project.sh("fabkube render | kubectl apply -f -");
     let warning = project.sh("fabkube crypto revoke $home/appuser/msp/signcerts/cert.pem");
     assert!(warning.contains("fabric-ca-client revoke -e appuser"));
-    project.try_sh("fabkube apply --timeout 2m").unwrap_err();
+    assert_refused(project.try_sh("fabkube apply --timeout 2m"), "org1-ca");
     assert!(!project.accepts(&user));
     assert!(project.accepts(&thief));
     project.edit("values.yaml", |values| {
