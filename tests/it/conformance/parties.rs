@@ -397,6 +397,9 @@ fn a_company_joins_with_an_orderer() {
     at_mill.refuse(&[PEERS], "may read the running channel");
     pass(&mill, &harbor, "mill.yaml");
     only(&harbor, &["Harbor", "Mill"]);
+    // An orderer crashes if its twelfth attempt is the first to succeed (`tryFetchBlock` in fabric
+    // `orderer/common/cluster/deliver.go`), and no kubelet restarts it here. This resets the count.
+    of_mill.restart(of_mill.nodes("orderer")[0]);
     update(at_harbor, &[]);
     at_mill.run(&[PEERS]);
 

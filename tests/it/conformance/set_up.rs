@@ -17,7 +17,8 @@ use indoc::formatdoc;
 fn jobs_set_up_a_network_and_refuse_a_damaged_one() {
     let bin = programs_from(2, 5);
     let builder = ccaas_builder(&bin);
-    let project = lifecycle::project("");
+    // The Jobs for Fabric 2.5 ask for instantiated chaincodes, which Fabric 3 does not know.
+    let project = lifecycle::project(&format!("fabric: {{version: {}}}\n", version(&bin)));
     let collections = "      collections: [{name: prices, policy: \"OR('Org1MSP.member')\", \
                        memberOnlyRead: false, memberOnlyWrite: false}]\n";
     project.replace(
