@@ -87,6 +87,20 @@ fn a_synonym_and_a_hyphen_find_the_heading() {
 }
 
 #[test]
+fn a_task_finds_its_section_and_not_the_top_of_its_page() {
+    let project = Project::empty();
+    for (words, heading) in [
+        ("restore backup", "## Restore\n"),
+        ("renew certificates", "## Renew by hand\n"),
+        ("create user", "## Add named users\n"),
+        ("share private keys", "## Somebody joins\n"),
+    ] {
+        let said = project.stdout(&format!("explain {words}"));
+        assert!(said.starts_with(heading), "{words}: {said}");
+    }
+}
+
+#[test]
 fn the_best_match_is_printed_and_the_next_ones_are_named() {
     let project = Project::empty();
     let ran = project.ok("explain how do I upgrade the version of Fabric");
