@@ -79,7 +79,7 @@ fn sign_an_update(host: &mut Network, guest: &mut Network) {
 fn upgrade_one_channel_at_a_time(host: &mut Network, guest: &mut Network) {
     let upgrade = json!({"name": "ports", "version": "2.0", "image": "assets:2.0", "sequence": 2});
     host.files.chaincode["channels"][1] = upgrade.clone();
-    assert_refused(host.pipe(), "it waits for");
+    assert_refused(host.pipe(), "other companies are in the channel");
     host.exits(3, "fabkube apply --yes");
     guest.files.chaincode["channels"][1] = upgrade;
     guest.write();
@@ -106,7 +106,7 @@ fn upgrade_one_channel_at_a_time(host: &mut Network, guest: &mut Network) {
         company.files.chaincode["version"] = "2.0".into();
     }
     let old_server = "deployment/org1-cc-assets-1-0";
-    assert_refused(host.pipe(), "it waits for");
+    assert_refused(host.pipe(), "other companies are in the channel");
     host.exits(3, "fabkube apply --yes");
     host.sh(&format!("kubectl -n $NS get {old_server}"));
     guest.apply("").unwrap();

@@ -258,7 +258,11 @@ fn wrong_setting(network: &mut Network, role: &str, config: Value) {
         std::thread::sleep(Duration::from_secs(30));
         assert_eq!(network.jobs_result(), None);
     } else {
-        assert_refused(network.deploy(), &format!("-{role}"));
+        let reason = match network.way {
+            Scripts => "delivers no blocks",
+            Image | Apply => "refuses to deliver blocks",
+        };
+        assert_refused(network.deploy(), reason);
     }
     assert_eq!(restarted(network, &before), 1);
 
