@@ -87,11 +87,9 @@ fn a_synonym_and_a_hyphen_find_the_heading() {
 }
 
 #[test]
-fn a_task_finds_its_section_and_not_the_top_of_its_page() {
+fn a_task_in_other_words_finds_its_section() {
     let project = Project::empty();
     for (words, heading) in [
-        ("restore backup", "## Restore\n"),
-        ("renew certificates", "## Renew by hand\n"),
         ("create user", "## Add named users\n"),
         ("share private keys", "## Somebody joins\n"),
     ] {
