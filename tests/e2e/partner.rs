@@ -73,6 +73,8 @@ fn sign_an_update(host: &mut Network, guest: &mut Network) {
         .unwrap();
     assert_eq!(host.config().pointer(rule).unwrap(), "ANY");
     host.sh("fabkube plan --check");
+    // Until `apply` has seen the end of its change, the Job refuses the channel for that reason.
+    host.apply("").unwrap();
 }
 
 /// The guest approves only the channel that the host has upgraded.
