@@ -46,6 +46,8 @@ pub fn joins_signs_and_approves() {
     );
     guest.transact("bus");
     host.has_asset("bus");
+    // Until `apply` has seen the end of its change, the Job refuses the channel for that reason.
+    host.apply("").unwrap();
 
     upgrade_one_channel_at_a_time(&mut host, &mut guest);
     sign_an_update(&mut host, &mut guest);
@@ -73,8 +75,6 @@ fn sign_an_update(host: &mut Network, guest: &mut Network) {
         .unwrap();
     assert_eq!(host.config().pointer(rule).unwrap(), "ANY");
     host.sh("fabkube plan --check");
-    // Until `apply` has seen the end of its change, the Job refuses the channel for that reason.
-    host.apply("").unwrap();
 }
 
 /// The guest approves only the channel that the host has upgraded.
