@@ -58,12 +58,12 @@ fn copy_within_limits(
                 .map(fabkube_yaml::Value::Sequence)
         }
         ValueKind::Map => {
-            let entries = value
-                .try_iter()?
-                .map(|key| Ok((copy(&key)?, copy(&value.get_item(&key)?)?)));
-            entries
-                .collect::<Result<_, _>>()
-                .map(fabkube_yaml::Value::Mapping)
+            // Most maps have one or two entries, and `collect` would reserve more.
+            let mut map = fabkube_yaml::Mapping::with_capacity(value.len().unwrap_or(0));
+            for key in value.try_iter()? {
+                map.insert(copy(&key)?, copy(&value.get_item(&key)?)?);
+            }
+            Ok(map.into())
         }
         _ => fabkube_yaml::to_value(value).map_err(invalid_operation),
     }

@@ -104,6 +104,11 @@ fn fits_last_applied_annotation(object: &Object, size: usize) -> bool {
     if size * 2 - object.manifest.binary_size() <= MAX_ANNOTATIONS_SIZE {
         return true;
     }
+    // JSON has the same letters and digits, so the largest objects need not be parsed either.
+    let text = object.manifest.text_with_placeholders();
+    if text.bytes().filter(u8::is_ascii_alphanumeric).count() > MAX_ANNOTATIONS_SIZE {
+        return false;
+    }
     let json = serde_json::to_vec(&object.manifest.to_value()).unwrap_or_default();
     // The other annotations, and the keys of a Secret, need some room too.
     json.len() + object.secret_data.size + 1024 <= MAX_ANNOTATIONS_SIZE

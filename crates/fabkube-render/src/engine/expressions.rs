@@ -35,6 +35,8 @@ pub(crate) struct Rendering {
     expressions: Vec<Expression>,
     /// The sum of the sizes of the `expressions`.
     expression_bytes: usize,
+    /// Whether `text` may have an alias, which repeats the tokens of its anchor.
+    may_repeat_tokens: bool,
 }
 
 /// The last text that one template has rendered, with its documents. Only tokens stand for values,
@@ -183,6 +185,7 @@ impl Rendering {
                 ))
             })
         })?;
+        self.may_repeat_tokens = self.text.contains('&') && self.text.contains('*');
         for document in &mut documents {
             self.resolve(document).map_err(|(path, reason)| {
                 let message = format!("`{}`: {reason}", path.trim_start_matches('.'));
@@ -211,23 +214,26 @@ impl Rendering {
         let mut parts = text.split(&*START);
         let mut output = parts.next().unwrap_or_default().to_owned();
         for (index, after) in parts.filter_map(|part| part.split_once([TYPED, TEXT])) {
-            output += &write(self.expression(index).ok_or("unknown token")?)?;
+            let index = index.parse::<usize>().ok();
+            let expression = index.and_then(|index| self.expressions.get(index));
+            output += &write(expression.ok_or("unknown token")?)?;
             output += after;
         }
         Ok(output)
     }
 
-    fn expression(&self, index: &str) -> Option<&Expression> {
-        self.expressions.get(index.parse::<usize>().ok()?)
-    }
-
     /// The typed value of a scalar that is one unquoted token, or else its text.
-    fn to_scalar_value(&self, text: &str) -> Result<Value, String> {
+    fn take_scalar_value(&mut self, text: &str) -> Result<Value, String> {
         if let Some(token) = text.strip_prefix(&*START)
-            && let Some(index) = token.strip_suffix(TYPED)
-            && let Some(expression) = self.expression(index)
+            && let Some(Ok(index)) = token.strip_suffix(TYPED).map(str::parse::<usize>)
+            && let Some(Expression { value, .. }) = self.expressions.get_mut(index)
         {
-            return Ok(expression.value.clone());
+            // A value can be a list of the whole network, so avoid a copy.
+            return Ok(if self.may_repeat_tokens {
+                value.clone()
+            } else {
+                std::mem::take(value)
+            });
         }
         let text = self.replace_tokens(text, |expression| match &expression.json {
             Some(json) => Ok(json.clone()),
@@ -237,11 +243,11 @@ impl Rendering {
     }
 
     /// Replaces all tokens by their values. Fails with the path of a field and the reason.
-    fn resolve(&self, value: &mut Value) -> Result<(), (String, String)> {
+    fn resolve(&mut self, value: &mut Value) -> Result<(), (String, String)> {
         let here = |reason| (String::new(), reason);
         match value {
             Value::String(text) if text.contains('§') => {
-                *value = self.to_scalar_value(text).map_err(here)?;
+                *value = self.take_scalar_value(text).map_err(here)?;
             }
             Value::Sequence(items) => {
                 for (index, item) in items.iter_mut().enumerate() {
@@ -266,13 +272,13 @@ impl Rendering {
         Ok(())
     }
 
-    fn resolve_keys(&self, fields: &mut Mapping) -> Result<(), String> {
+    fn resolve_keys(&mut self, fields: &mut Mapping) -> Result<(), String> {
         let merged_maps = match fields.shift_remove("<<") {
             Some(Value::Sequence(maps)) => maps,
             map => map.into_iter().collect(),
         };
         for (key, field) in std::mem::take(fields) {
-            let key = scalar_text(&self.to_scalar_value(key.as_str().unwrap_or_default())?)?;
+            let key = scalar_text(&self.take_scalar_value(key.as_str().unwrap_or_default())?)?;
             if fields.insert(key.as_str().into(), field).is_some() {
                 return Err(format!("duplicate key `{key}`"));
             }

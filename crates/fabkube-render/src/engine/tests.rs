@@ -136,6 +136,14 @@ fn only_a_whole_unquoted_expression_keeps_its_type() {
 }
 
 #[test]
+fn an_alias_repeats_the_value_of_an_expression() {
+    let template = OBJECT.to_owned() + "first: &list {{ peer.list }}\nsecond: *list\n";
+    let object = json!(rendered(&template, "").unwrap()[0].to_value());
+    assert_eq!(object["first"], json!(["a", null]));
+    assert_eq!(object["second"], object["first"]);
+}
+
+#[test]
 fn jinjas_and_helms_idioms_give_text() {
     let template = OBJECT.to_owned()
         + "{% set block %}a{{ peer.name }}{% endset %}list:\n- {{ block | upper }}\n\
