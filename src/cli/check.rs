@@ -76,8 +76,8 @@ impl Args {
         problems: &mut Problems,
     ) -> Result<Vec<Manifest>, Stop> {
         let templates = self.templates.load(project, problems)?;
-        let manifests = commands::check(project, &templates, footprints, problems)?;
-        super::pipeline::check_renewal(project, problems)?;
+        let (network, manifests) = commands::check(project, &templates, footprints, problems)?;
+        super::pipeline::check_renewal(project, &network, problems)?;
         Ok(manifests)
     }
 }

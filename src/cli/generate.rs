@@ -39,6 +39,14 @@ struct Pending {
     edit_notes: Vec<Problem>,
 }
 
+/// The result of a run.
+#[derive(Default)]
+pub(super) struct Outcome {
+    has_changed: bool,
+    /// The saved network of each environment.
+    pub networks: Vec<(Project, Network)>,
+}
+
 /// Whether a run is the last one of its command.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Extent {
@@ -49,7 +57,7 @@ pub(super) enum Extent {
 
 impl Args {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        if self.generate(project_args, Extent::Everything)? {
+        if self.generate(project_args, Extent::Everything)?.has_changed {
             let step = advice!(
                 "commit all changes; {} shows what they do",
                 command::fabkube("diff")
@@ -59,12 +67,11 @@ impl Args {
         Ok(())
     }
 
-    /// Returns whether anything has changed.
     pub(super) fn generate(
         &self,
         project_args: &ProjectArgs,
         extent: Extent,
-    ) -> anyhow::Result<bool> {
+    ) -> anyhow::Result<Outcome> {
         let (mut all, stale_dirs) = project_args.run_and_report(|problems| {
             problems.guard_deployment();
             let footprints = Footprints::default();
@@ -89,7 +96,7 @@ impl Args {
                 .iter()
                 .map(|(_, pending)| (&*pending.manifests, &pending.dir));
             let stale_dirs = stale_dirs.iter().map(|dir| (&[][..], dir));
-            return compare(dirs.chain(stale_dirs), project_args).map(|()| false);
+            return compare(dirs.chain(stale_dirs), project_args).map(|()| Outcome::default());
         }
 
         // Nobody is asked before all environments have passed their checks.
@@ -102,21 +109,22 @@ impl Args {
                     .map_or(Ok(()), |pending| pending.seal(Consent::Ask(&ask)))
             })
         })?;
-        let changes = project_args.run_and_report(|problems| {
+        let mut outcome = Outcome::default();
+        project_args.run_and_report(|problems| {
             let mut pending = all.into_iter().map(|(_, pending)| pending);
             environments::run_for_each(project_args, problems, |project, problems| {
-                pending
-                    .next()
-                    .map_or(Ok(false), |pending| pending.save(project, extent, problems))
+                pending.next().map_or(Ok(()), |pending| {
+                    pending.save(project, extent, &mut outcome, problems)
+                })
             })
         })?;
-        let mut has_changed = changes.iter().any(|(_, has_changed)| *has_changed);
         for dir in &stale_dirs {
-            has_changed |= output::compare_whole_dir(&[], dir, SecretsMode::Redact)?.file_count > 0;
+            outcome.has_changed |=
+                output::compare_whole_dir(&[], dir, SecretsMode::Redact)?.file_count > 0;
             output::write(&[], dir, SecretsMode::Redact)?;
         }
 
-        Ok(has_changed)
+        Ok(outcome)
     }
 
     fn build(
@@ -219,13 +227,14 @@ impl Pending {
         self.stores.seal(consent)
     }
 
-    /// Writes everything, and returns whether anything has changed.
+    /// Writes everything, and adds the result to `outcome`.
     fn save(
         self,
         project: &Project,
         extent: Extent,
+        outcome: &mut Outcome,
         problems: &mut Problems,
-    ) -> Result<bool, Stop> {
+    ) -> Result<(), Stop> {
         problems.set_allowed_by_values(fabkube_project::allowed_codes(project));
         let saved = self.stores.save(problems)?;
         report::list_additions(project, &saved.additions);
@@ -233,21 +242,22 @@ impl Pending {
             problems.extend(self.edit_notes);
         }
 
-        if extent == Extent::Stores {
-            return Ok(false);
+        if extent == Extent::Everything {
+            super::pipeline::check_renewal(project, &self.network, problems)?;
+            let written = output::write(&self.manifests, &self.dir, SecretsMode::Redact)?;
+            report::line(format!(
+                "wrote {} to `{}`",
+                count(written.file_count, "manifest"),
+                self.dir.display()
+            ));
+            let additions = &saved.additions;
+            outcome.has_changed |= written.has_changed
+                || saved.has_changed_lock
+                || !additions.is_empty()
+                || additions.sealed_keys > 0;
         }
-        super::pipeline::check_renewal(project, problems)?;
-        let written = output::write(&self.manifests, &self.dir, SecretsMode::Redact)?;
-        report::line(format!(
-            "wrote {} to `{}`",
-            count(written.file_count, "manifest"),
-            self.dir.display()
-        ));
-        let additions = &saved.additions;
-        Ok(written.has_changed
-            || saved.has_changed_lock
-            || !additions.is_empty()
-            || additions.sealed_keys > 0)
+        outcome.networks.push((project.clone(), self.network));
+        Ok(())
     }
 }
 

@@ -50,8 +50,6 @@ pub struct Project {
     pub address_form: AddressForm,
     /// Whether the command runs in a CI job, whose files are deleted when it ends.
     pub is_in_ci: bool,
-    /// Whether this command has already compared the environment with all others.
-    pub is_known_to_be_isolated: bool,
     /// The version that `.fabkube-version` must name; `None` to ignore that file.
     pub program_version: Option<ProgramVersion>,
     /// What loading has seen in the folder of keys, for the next save.

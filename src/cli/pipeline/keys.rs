@@ -6,6 +6,7 @@ use crate::cli::progress::TerminalProgress;
 use fabkube_crypto::{Access, Consent, ListedRecipient, RecipientList, require_list};
 use fabkube_diagnostics::{Code, Problem, Problems, Stop};
 use fabkube_fs::{FileMode, SecretBytes, UserPath};
+use fabkube_network::Network;
 use fabkube_pipeline::commands;
 use fabkube_project::Project;
 use fabkube_project::store::Store;
@@ -22,6 +23,7 @@ fn recipient_name(environment: &str) -> String {
 /// A network with its list before this run, and what CI's keys must be able to unseal in it.
 struct NetworkKeys<'a> {
     project: &'a Project,
+    network: &'a Network,
     old_list: Option<RecipientList>,
     /// The access that CI's key needs, by the name of the service's environment.
     needed_access: BTreeMap<String, Access>,
@@ -52,14 +54,14 @@ pub(super) struct CiKeys {
 /// Creates the keys that CI lacks, and seals for them. `owners` start the list of a network that has
 /// none.
 pub(super) fn seal_for_ci(
-    projects: &[Project],
+    deployed: &[(Project, Network)],
     settings: &Settings,
     owners: &[ListedRecipient],
     problems: &mut Problems,
 ) -> Result<CiKeys, Stop> {
-    let networks: Vec<_> = projects
+    let networks: Vec<_> = deployed
         .iter()
-        .map(|project| network_keys(project, settings))
+        .map(|(project, network)| network_keys(project, network, settings))
         .collect::<Result<_, _>>()?;
     let mut new_keys = BTreeMap::new();
     for network in &networks {
@@ -100,7 +102,7 @@ pub(super) fn seal_for_ci(
             }
         }
         match &network.old_list {
-            None => new_lists.push((network.project, [owners, &changes].concat())),
+            None => new_lists.push((network, [owners, &changes].concat())),
             Some(old_list) if !changes.is_empty() => {
                 let mut list = old_list.clone();
                 for change in &changes {
@@ -128,10 +130,14 @@ pub(super) fn seal_for_ci(
     for (mut store, _guard) in resealed_stores {
         store.commit()?;
     }
-    for (project, recipients) in new_lists {
-        commands::seal(project, problems, &TerminalProgress::new(), |store| {
-            fabkube_crypto::seal(store, &recipients)
-        })?;
+    for (keys, recipients) in new_lists {
+        commands::seal_network(
+            keys.project,
+            keys.network,
+            problems,
+            &TerminalProgress::new(),
+            |store| fabkube_crypto::seal(store, &recipients),
+        )?;
     }
 
     remaining_work(&networks, &public_keys)
@@ -174,14 +180,17 @@ fn remaining_work(
     Ok(keys)
 }
 
-fn network_keys<'a>(project: &'a Project, settings: &Settings) -> Result<NetworkKeys<'a>, Stop> {
+fn network_keys<'a>(
+    project: &'a Project,
+    network: &'a Network,
+    settings: &Settings,
+) -> Result<NetworkKeys<'a>, Stop> {
     let store = Store::open(&project.crypto_dir())?;
     let old_list = match RecipientList::read(&store)? {
         Some(_) => Some(require_list(&store)?),
         None => None,
     };
     // The Secret of a Fabric CA has the CAs' keys.
-    let network = fabkube_pipeline::load_network(project, &mut Problems::new())?;
     let access = if network.orgs.iter().any(|org| org.fabric_ca.is_some()) {
         Access::Owner
     } else {
@@ -196,6 +205,7 @@ fn network_keys<'a>(project: &'a Project, settings: &Settings) -> Result<Network
     needed_access.insert(environment, access);
     Ok(NetworkKeys {
         project,
+        network,
         old_list,
         needed_access,
     })

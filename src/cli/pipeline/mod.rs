@@ -14,7 +14,7 @@ use super::{generate, report};
 use fabkube_crypto::RecipientList;
 use fabkube_diagnostics::command::ProjectSelection;
 use fabkube_diagnostics::words::list_all;
-use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_diagnostics::{Code, Place, Problem, Stop};
 use fabkube_fs::{Dir, FileMode, VERSION_FILE};
 use fabkube_project::Project;
 use fabkube_project::store::Store;
@@ -59,27 +59,25 @@ impl Args {
         );
 
         let project = project_args.project();
-        let (old_settings, mut settings, mut projects, owners) =
-            project_args.run_and_report(|_| {
-                let old_settings = Settings::read(&project)?;
-                let (settings, projects) = self.settings(project_args, old_settings.as_ref())?;
-                PipelineFiles::new(&settings, repository_of(&project)?)?;
-                keys::key_file("", "")?;
-                let owners = parse_recipients(project_args, "--to", &self.to)?;
-                self.check_owners_are_known(&projects)?;
-                Ok((old_settings, settings, projects, owners))
-            })?;
+        let (old_settings, mut settings, owners) = project_args.run_and_report(|_| {
+            let old_settings = Settings::read(&project)?;
+            let (settings, projects) = self.settings(project_args, old_settings.as_ref())?;
+            PipelineFiles::new(&settings, repository_of(&project)?)?;
+            keys::key_file("", "")?;
+            let owners = parse_recipients(project_args, "--to", &self.to)?;
+            self.check_owners_are_known(&projects)?;
+            Ok((old_settings, settings, owners))
+        })?;
 
-        generate::Args::default().generate(project_args, generate::Extent::Stores)?;
+        let outcome = generate::Args::default().generate(project_args, generate::Extent::Stores)?;
+        let deployed = settings.select_deployed(outcome.networks);
         let (keys, written_paths) = project_args.run_and_report(|problems| {
-            for project in &mut projects {
-                // `generate` has compared them, and the next steps would each read all again.
-                project.is_known_to_be_isolated = true;
-                if needs_renewals(project)? {
+            for (project, network) in &deployed {
+                if needs_renewals(project, network)? {
                     settings.renewed.push(environment_of(project));
                 }
             }
-            let keys = keys::seal_for_ci(&projects, &settings, &owners, problems)?;
+            let keys = keys::seal_for_ci(&deployed, &settings, &owners, problems)?;
             let mut paths = PipelineFiles::new(&settings, repository_of(&project)?)?.write()?;
             paths.extend(pin_version(&project, &settings)?);
             Ok((keys, paths))
@@ -106,13 +104,12 @@ impl Args {
         new_environments.retain(|name| {
             !known_environments.contains(name) || keys.awaiting_first_key.contains(name)
         });
-        let network = fabkube_pipeline::load_network(&projects[0], &mut Problems::new())?;
         let variables = context! {
             is_first_run => new_environments.len() == all_count,
             new_environments,
             key_files => minijinja::value::Serde(&keys.files),
             unused_recipients => minijinja::value::Serde(&keys.unneeded_recipients),
-            builds_chaincode => network.image_builds().next().is_some(),
+            builds_chaincode => deployed.iter().any(|(_, network)| network.image_builds().next().is_some()),
         };
         let steps = files::render(include_str!("templates/steps.txt.j2"), &settings, variables)?;
         for line in steps.lines() {

@@ -3,7 +3,7 @@
 use clap::ValueEnum;
 use fabkube_crypto::{CertificateEntry, EntryRole};
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
-use fabkube_pipeline::commands;
+use fabkube_network::Network;
 use fabkube_project::Project;
 use fabkube_project::store::Store;
 use serde::{Deserialize, Serialize};
@@ -51,6 +51,21 @@ impl Settings {
             .lines()
             .find_map(|line| serde_json::from_str(line.strip_prefix(SETTINGS_PREFIX)?).ok()))
     }
+
+    /// The networks that the pipeline deploys, in their order.
+    pub(super) fn select_deployed(
+        &self,
+        mut networks: Vec<(Project, Network)>,
+    ) -> Vec<(Project, Network)> {
+        let position = |(project, _): &(Project, Network)| {
+            self.environments
+                .iter()
+                .position(|name| *name == environment_of(project))
+        };
+        networks.retain(|network| position(network).is_some());
+        networks.sort_by_key(position);
+        networks
+    }
 }
 
 /// The name of a network's environment on the service.
@@ -60,10 +75,10 @@ pub(super) fn environment_of(project: &Project) -> String {
 }
 
 /// Whether a certificate ends before a CA whose key the project has. Any other needs a person.
-pub(super) fn needs_renewals(project: &Project) -> Result<bool, Stop> {
-    let entries = commands::list_certificates(project, &mut Problems::new())?;
+pub(super) fn needs_renewals(project: &Project, network: &Network) -> Result<bool, Stop> {
     let crypto_dir = project.crypto_dir();
     let store = Store::open(&crypto_dir)?;
+    let entries = fabkube_crypto::list_certificates(network, &store, &mut Problems::new())?;
     let sealed_files = fabkube_crypto::sealed_files(&store)?;
     let end_of = |entry: &CertificateEntry| Some(entry.certificate.as_ref()?.not_after);
 
@@ -93,17 +108,16 @@ pub(super) fn needs_renewals(project: &Project) -> Result<bool, Stop> {
 }
 
 /// Warns if the project's pipeline deploys this network, but would let its certificates expire.
-/// The command must have loaded the network before.
-pub(crate) fn check_renewal(project: &Project, problems: &mut Problems) -> Result<(), Stop> {
-    let project = &Project {
-        is_known_to_be_isolated: true,
-        ..project.clone()
-    };
+pub(crate) fn check_renewal(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
     let name = environment_of(project);
     if let Some(settings) = Settings::read(project)?
         && settings.environments.contains(&name)
         && !settings.renewed.contains(&name)
-        && needs_renewals(project)?
+        && needs_renewals(project, network)?
     {
         let message = "a certificate ends before its CA, but the pipeline renews none";
         let help = advice!(

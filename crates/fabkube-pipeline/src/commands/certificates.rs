@@ -205,10 +205,21 @@ pub fn seal<T>(
     seal_keys: impl FnOnce(&Store) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
+    seal_network(project, &network, problems, progress, seal_keys)
+}
+
+/// Like [`seal`], for a command that has loaded the project's network.
+pub fn seal_network<T>(
+    project: &Project,
+    network: &Network,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+    seal_keys: impl FnOnce(&Store) -> Result<T, Stop>,
+) -> Result<T, Stop> {
     let unseal = |store: &Store| unseal_in_memory(store, &is_key_for_backups).map(drop);
-    KeyChange::new(project, &network, progress).run_and_pin(problems, unseal, |request, _| {
-        if fabkube_crypto::backup_key(&network, request.store)?.is_none() {
-            fabkube_crypto::generate_backup_key(&network, request.store)?;
+    KeyChange::new(project, network, progress).run_and_pin(problems, unseal, |request, _| {
+        if fabkube_crypto::backup_key(network, request.store)?.is_none() {
+            fabkube_crypto::generate_backup_key(network, request.store)?;
         }
         seal_keys(request.store)
     })

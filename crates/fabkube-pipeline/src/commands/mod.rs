@@ -18,8 +18,8 @@ mod transactions;
 pub use caller::{CallerOptions, SelectedCaller, load_wallets};
 pub use certificates::{
     Signers, backup_key, generate_backup_key, generate_keys, list_certificates,
-    load_administrators, renew, replace_cas, replace_keys, revoke, seal, trust_backup_key, unseal,
-    verify_keys,
+    load_administrators, renew, replace_cas, replace_keys, revoke, seal, seal_network,
+    trust_backup_key, unseal, verify_keys,
 };
 pub use channels::{
     ChannelUpdates, OrgSelector, channel_updates, organization_json, try_load_channel_config,

@@ -7,7 +7,7 @@ use crate::{
 };
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
-use fabkube_network::{PackageContent, Stage};
+use fabkube_network::{Network, PackageContent, Stage};
 use fabkube_project::Project;
 use fabkube_project::lock::LockPolicy;
 use fabkube_project::store::Store;
@@ -16,13 +16,13 @@ use rayon::prelude::*;
 use std::collections::BTreeSet;
 
 /// Reports the problems that `render` would, and warns if a clone lacks the sealed keys to deploy.
-/// Returns the redacted manifests.
+/// Returns the network and its redacted manifests.
 pub fn check(
     project: &Project,
     templates: &Templates,
     footprints: &Footprints,
     problems: &mut Problems,
-) -> Result<Vec<Manifest>, Stop> {
+) -> Result<(Network, Vec<Manifest>), Stop> {
     let policy = LockPolicy::RejectConflicts;
     let network = isolated_network(project, Stage::Deployment, policy, footprints, problems)?;
     let options = BuildOptions {
@@ -60,7 +60,7 @@ pub fn check(
     fabkube_crypto::warn_if_undeployable(&network, &saved_store, &unsaved_additions, problems)?;
     fabkube_crypto::warn_of_current_keys_in_archives(&saved_store, problems)?;
     problems.stop_on_errors()?;
-    Ok(manifests)
+    Ok((network, manifests))
 }
 
 /// Reports the files in the project that git would commit, although they have a Secret with a

@@ -127,9 +127,7 @@ pub(crate) fn isolated_network(
     hint_at_missing_nodes(project, CODES_OF_MISSING_NODES, problems);
     let network = resolved?;
 
-    if !project.is_known_to_be_isolated {
-        footprints.check_isolation(project, &network, &lock, policy, problems)?;
-    }
+    footprints.check_isolation(project, &network, &lock, policy, problems)?;
     match &project.channel {
         Some(choice) => select_channel(network, choice, problems),
         None => Ok(network),
