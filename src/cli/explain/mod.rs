@@ -71,7 +71,11 @@ fn named_section<'a>(sections: &'a [Section], topic: &str, address: &str) -> Opt
         let mut sections = sections.iter();
         sections.find(|section| section.address.eq_ignore_ascii_case(address))
     };
-    let term = topic.trim().replace(' ', "-");
+    let words: Vec<_> = topic
+        .split_whitespace()
+        .skip_while(|word| ["what", "is", "are", "a", "an", "the"].contains(&&*word.to_lowercase()))
+        .collect();
+    let term = words.join("-");
     with_address(address)
         .or_else(|| with_address(&format!("glossary#{term}")))
         .or_else(|| with_address(&format!("glossary#the-{term}")))

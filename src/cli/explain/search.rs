@@ -5,8 +5,21 @@ use rust_stemmers::{Algorithm, Stemmer};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Words of questions that say nothing about their subject.
-const STOP_WORDS: &str = "a an and are can do does for from how i in is it my of on or the to what \
+const STOP_WORDS: &str = "a an and are can do does for from how i in is it my need of on or should the to use vs what \
                           when where which why with you your";
+
+/// Words that people type, each with the word that headings have for it.
+const EQUIVALENTS: [(&str, &str); 9] = [
+    ("cert", "certificate"),
+    ("config", "configuration"),
+    ("create", "add"),
+    ("delete", "remove"),
+    ("env", "environment"),
+    ("k8s", "kubernetes"),
+    ("org", "organization"),
+    ("prod", "production"),
+    ("rotate", "replace"),
+];
 
 /// How much a word in a heading counts, where many in the text count as one.
 const HEADING_WEIGHT: f64 = 1.5;
@@ -14,10 +27,27 @@ const HEADING_WEIGHT: f64 = 1.5;
 /// Splits texts into the stems of their words, and stems each word once.
 struct Tokenizer {
     stemmer: Stemmer,
+    /// What stands for the stems of equivalents and of stop words; empty for the latter.
+    replacements: BTreeMap<String, String>,
     stems: BTreeMap<String, String>,
 }
 
 impl Tokenizer {
+    fn new() -> Self {
+        let stemmer = Stemmer::create(Algorithm::English);
+        let replacements = STOP_WORDS
+            .split(' ')
+            .map(|word| (word, ""))
+            .chain(EQUIVALENTS)
+            .map(|(word, other)| (stemmer.stem(word).into(), stemmer.stem(other).into()))
+            .collect();
+        Self {
+            stemmer,
+            replacements,
+            stems: BTreeMap::new(),
+        }
+    }
+
     /// The stems in their order. A name such as `nodeSelector` also yields those of its parts.
     fn stems(&mut self, text: &str) -> Vec<String> {
         let mut stems = Vec::new();
@@ -35,12 +65,8 @@ impl Tokenizer {
                     .stems
                     .entry(part.to_lowercase())
                     .or_insert_with_key(|part| {
-                        let is_stop_word = STOP_WORDS.split(' ').any(|stop_word| stop_word == part);
-                        if is_stop_word {
-                            String::new()
-                        } else {
-                            self.stemmer.stem(part).into_owned()
-                        }
+                        let stem = self.stemmer.stem(part).into_owned();
+                        self.replacements.get(&stem).cloned().unwrap_or(stem)
                     });
                 stems.extend((!stem.is_empty()).then(|| stem.clone()));
             }
@@ -70,7 +96,7 @@ impl Document {
             title: tokenizer.stems(&section.title),
             aliases: tokenizer.stems(&format!("{} {}", section.synonyms, pairs.join(" "))),
             context: tokenizer.stems(section.address.split('#').next().unwrap_or_default()),
-            text: tokenizer.stems(&section.own_text),
+            text: tokenizer.stems(&format!("{} {}", section.synonyms, section.own_text)),
         }
     }
 
@@ -92,10 +118,7 @@ impl Document {
 
 /// The sections that have at least half of what the query is about, the most relevant first.
 pub(super) fn search<'a>(sections: &'a [Section], query: &str) -> Vec<&'a Section> {
-    let mut tokenizer = Tokenizer {
-        stemmer: Stemmer::create(Algorithm::English),
-        stems: BTreeMap::new(),
-    };
+    let mut tokenizer = Tokenizer::new();
     let documents: Vec<_> = sections
         .iter()
         .map(|section| Document::new(section, &mut tokenizer))
@@ -150,6 +173,8 @@ fn importance(section: &Section) -> f64 {
         path if path.contains('.') => 0.7,
         // A whole page answers more than one of its special cases.
         _ if !section.address.contains('#') => 1.2,
+        // These pages repeat the usual tasks for another kind of CA.
+        "fabric-ca" | "own-ca" => 0.8,
         _ => 1.0,
     }
 }

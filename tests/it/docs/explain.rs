@@ -91,6 +91,8 @@ fn a_task_in_other_words_finds_its_section() {
     let project = Project::empty();
     for (words, heading) in [
         ("create user", "## Add named users\n"),
+        ("add org", "## Add an organization\n"),
+        ("what is the pipe", "## The pipe\n"),
         ("share private keys", "## Somebody joins\n"),
     ] {
         let said = project.stdout(&format!("explain {words}"));
