@@ -5,15 +5,19 @@ use rust_stemmers::{Algorithm, Stemmer};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Words of questions that say nothing about their subject.
-const STOP_WORDS: &str = "a an and are can do does for from how i in is it my need of on or should the to use vs what \
-                          when where which why with you your";
+const STOP_WORDS: &str = "a about am an and any are at be by can could did do does for from get got \
+                          has have how i if in into is it me my need of on or our should that the \
+                          their there this to us use vs want was we were what when where which why \
+                          will with would you your";
 
 /// Words that people type, each with the word that headings have for it.
-const EQUIVALENTS: [(&str, &str); 9] = [
+const EQUIVALENTS: [(&str, &str); 11] = [
     ("cert", "certificate"),
     ("config", "configuration"),
+    ("contract", "chaincode"),
     ("create", "add"),
     ("delete", "remove"),
+    ("disk", "volume"),
     ("env", "environment"),
     ("k8s", "kubernetes"),
     ("org", "organization"),
@@ -116,7 +120,7 @@ impl Document {
     }
 }
 
-/// The sections that have at least half of what the query is about, the most relevant first.
+/// The sections that have about a third or more of what the query is about, the most relevant first.
 pub(super) fn search<'a>(sections: &'a [Section], query: &str) -> Vec<&'a Section> {
     let mut tokenizer = Tokenizer::new();
     let documents: Vec<_> = sections
@@ -158,7 +162,7 @@ pub(super) fn search<'a>(sections: &'a [Section], query: &str) -> Vec<&'a Sectio
     let mut ranked: Vec<_> = sections
         .iter()
         .zip(totals)
-        .filter(|(_, (score, found))| *score > 0.0 && *found >= query_rarity / 2.0)
+        .filter(|(_, (score, found))| *score > 0.0 && *found >= query_rarity * 0.3)
         .map(|(section, (score, found))| (score * found.sqrt() * importance(section), section))
         .collect();
     ranked.sort_by(|left, right| right.0.total_cmp(&left.0));
@@ -168,13 +172,13 @@ pub(super) fn search<'a>(sections: &'a [Section], query: &str) -> Vec<&'a Sectio
 /// Hundreds of problem codes, commands and settings would hide the guides.
 fn importance(section: &Section) -> f64 {
     match section.address.split('#').next().unwrap_or_default() {
-        "problems" | "architecture" | "reconciler" | "backup-format" => 0.55,
+        "problems" | "architecture" | "reconciler" | "backup-format" => 0.45,
         "cli" | "glossary" | "values" => 0.7,
         path if path.contains('.') => 0.7,
         // A whole page answers more than one of its special cases.
         _ if !section.address.contains('#') => 1.2,
-        // These pages repeat the usual tasks for another kind of CA.
-        "fabric-ca" | "own-ca" => 0.8,
+        // These pages have the usual tasks again, for special cases.
+        "fabric-ca" | "limits" | "own-ca" => 0.8,
         _ => 1.0,
     }
 }
