@@ -180,6 +180,28 @@ fn remaining_work(
     Ok(keys)
 }
 
+/// The names of CI's recipients that can still unseal the networks that have left the pipeline.
+pub(super) fn recipients_of_dropped(
+    networks: &[(Project, Network)],
+    old_settings: Option<&Settings>,
+    settings: &Settings,
+) -> Result<Vec<String>, Stop> {
+    let mut names = Vec::new();
+    for (project, _) in networks {
+        let environment = environment_of(project);
+        let is_deployed = |settings: &Settings| settings.environments.contains(&environment);
+        if old_settings.is_some_and(is_deployed)
+            && !is_deployed(settings)
+            && let Some(list) = RecipientList::read(&Store::open(&project.crypto_dir())?)?
+        {
+            let own_names = [environment.as_str(), RENEWAL_ENVIRONMENT].map(recipient_name);
+            let is_listed = |name: &String| list.current().iter().any(|entry| entry.name == *name);
+            names.extend(own_names.into_iter().filter(is_listed));
+        }
+    }
+    Ok(names)
+}
+
 fn network_keys<'a>(
     project: &'a Project,
     network: &'a Network,

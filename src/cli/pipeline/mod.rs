@@ -70,6 +70,9 @@ impl Args {
         })?;
 
         let outcome = generate::Args::default().generate(project_args, generate::Extent::Stores)?;
+        let dropped_recipients = project_args.run_and_report(|_| {
+            keys::recipients_of_dropped(&outcome.networks, old_settings.as_ref(), &settings)
+        })?;
         let deployed = settings.select_deployed(outcome.networks);
         let (keys, written_paths) = project_args.run_and_report(|problems| {
             for (project, network) in &deployed {
@@ -77,7 +80,8 @@ impl Args {
                     settings.renewed.push(environment_of(project));
                 }
             }
-            let keys = keys::seal_for_ci(&deployed, &settings, &owners, problems)?;
+            let mut keys = keys::seal_for_ci(&deployed, &settings, &owners, problems)?;
+            keys.unneeded_recipients.extend(dropped_recipients);
             let mut paths = PipelineFiles::new(&settings, repository_of(&project)?)?.write()?;
             paths.extend(pin_version(&project, &settings)?);
             Ok((keys, paths))

@@ -107,3 +107,25 @@ fn check_says_when_the_pipeline_must_begin_to_renew_with_git() {
         "gh secret set FABKUBE_IDENTITY --env fabkube-renewal"
     );
 }
+
+#[test]
+#[ignore = "needs git"]
+fn the_printed_step_takes_a_dropped_environment_from_ci_with_git() {
+    let team = Team::new(
+        "init; echo 'certificates: {lifetime: 30d}' >>values.yaml
+        fabkube env add staging; fabkube env add prod; ci github staging prod",
+    );
+    let step = "fabkube crypto seal --remove ci-fabkube-renewal ci-staging";
+    assert_contains!(team.sh("fabkube ci github prod").ok().stderr, step);
+
+    let ran = team.sh(&format!("{step}; fabkube ci")).ok();
+    assert_contains!(ran.stderr, "FABKUBE_IDENTITY --env fabkube-renewal");
+    let names_of_ci = |environment: &str| {
+        let list = format!("environments/{environment}/crypto-config/sealed/recipients");
+        let script =
+            format!(r"sed -n '/^removed/d; s/.* \(ci-[a-z-]*\).*/\1/p' {list} | sort | xargs");
+        team.sh(&script).ok().stdout
+    };
+    assert_eq!(names_of_ci("staging"), "\n");
+    assert_eq!(names_of_ci("prod"), "ci-fabkube-renewal ci-prod\n");
+}
